@@ -1,6 +1,6 @@
 import { type ClientBase } from 'pg';
 import { type DataSource, type EntitySchema, type MigrationInterface } from 'typeorm';
-import { type Clock, delay } from '#machinery';
+import { type Clock, pollUntil } from '#machinery';
 import { type PostgresServer, type ServerAddress } from '#process';
 import { type Logger, type RunningComponent } from '#telemetry';
 import { PostgresError } from './postgres-error';
@@ -70,9 +70,15 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
 /** Uses the first address that accepts writes. Later connections go to the same one. */
 async function connect(addresses: readonly ServerAddress[], options: DatabaseOptions): Promise<DataSource> {
   const { clock, logger, signal } = options;
-  for (const deadline = clock.monotonic() + PATIENCE_MS; ; await delay(clock, RETRY_MS, signal)) {
-    const failures: { readonly address: ServerAddress; readonly error: NodeJS.ErrnoException }[] = [];
-    const passed = () => failures.filter(({ error }) => passing.has(error.code ?? ''));
+  let failures: { readonly address: ServerAddress; readonly error: NodeJS.ErrnoException }[] = [];
+  const passed = () => failures.filter(({ error }) => passing.has(error.code ?? ''));
+  const causes = () => failures.map(({ address, error }) => `${address.host}: ${error.message || error.code}`);
+  const giveUp = (): never => {
+    const message = `cannot connect to PostgreSQL at ${[...new Set(causes())].join('; ')}`;
+    throw new PostgresError(message, { cause: failures.at(-1)?.error });
+  };
+  const source = await pollUntil(clock, { timeoutMs: PATIENCE_MS, intervalMs: RETRY_MS, signal }, async () => {
+    failures = [];
     for (const address of addresses) {
       // A server that is just starting must not make `prefer` give up TLS.
       if (passed().some(({ address: { host, port } }) => host === address.host && port === address.port)) continue;
@@ -82,13 +88,11 @@ async function connect(addresses: readonly ServerAddress[], options: DatabaseOpt
         failures.push({ address, error: error as Error });
       }
     }
-    const causes = failures.map(({ address, error }) => `${address.host}: ${error.message || error.code}`);
-    if (passed().length === 0 || clock.monotonic() > deadline) {
-      const message = `cannot connect to PostgreSQL at ${[...new Set(causes)].join('; ')}`;
-      throw new PostgresError(message, { cause: failures.at(-1)?.error });
-    }
-    logger.debug({ causes }, 'waiting for PostgreSQL');
-  }
+    if (passed().length === 0) giveUp();
+    logger.debug({ causes: causes() }, 'waiting for PostgreSQL');
+    return undefined;
+  });
+  return source ?? giveUp();
 }
 
 /** Loads TypeORM only now, since this library is also imported for its settings. */

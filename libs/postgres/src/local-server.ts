@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { closeSync, constants, existsSync, fstatSync, ftruncateSync, openSync } from 'node:fs';
 import { chown, type FileHandle, mkdir, open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Clock, delay } from '#machinery';
+import { type Clock, delay, pollUntil } from '#machinery';
 import { type PostgresServer, type ServerAddress } from '#process';
 import { readOptional, SupervisedProcess } from '#host';
 import { type Logger, type RunningComponent } from '#telemetry';
@@ -135,11 +135,11 @@ export class LocalServer implements PostgresServer, RunningComponent {
     this.server = server;
     while (!this.isStopping) {
       server.start();
-      while (server.pid !== undefined && clock.monotonic() < deadline) {
-        wasReady = (await isReady(this.data, server.pid)) && server.pid !== undefined;
-        if (wasReady) return;
-        await delay(clock, POLL_MS);
-      }
+      await pollUntil(clock, { timeoutMs: deadline - clock.monotonic(), intervalMs: POLL_MS }, async () => {
+        wasReady = server.pid !== undefined && (await isReady(this.data, server.pid)) && server.pid !== undefined;
+        return wasReady || server.pid === undefined;
+      });
+      if (wasReady) return;
       await delay(clock, RESTART_MS);
       await server.stop();
       // Processes of a killed server may hold its memory for a moment.

@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Clock, delay } from '#machinery';
+import { type Clock, pollUntil } from '#machinery';
 import { readOptional } from '#host';
 import { PostgresError } from './postgres-error';
 
@@ -37,15 +37,13 @@ export async function endOrphan(data: string, clock: Clock): Promise<void> {
   const postmaster = await readPostmaster(data);
   if (postmaster === undefined) return;
   const { pid } = postmaster;
-  for (const [signal, limit] of [
+  for (const [signal, timeoutMs] of [
     ['SIGINT', FAST_MS],
     ['SIGQUIT', IMMEDIATE_MS],
   ] as const) {
     if (!(await runsIn(pid, data))) return;
     process.kill(pid, signal);
-    for (const deadline = clock.monotonic() + limit; clock.monotonic() < deadline; await delay(clock, POLL_MS)) {
-      if (!(await runsIn(pid, data))) return;
-    }
+    if (await pollUntil(clock, { timeoutMs, intervalMs: POLL_MS }, async () => !(await runsIn(pid, data)))) return;
   }
   throw new PostgresError(`the PostgreSQL server with the process id ${pid} does not end`);
 }

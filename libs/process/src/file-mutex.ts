@@ -13,13 +13,14 @@ const STALE_MS = 600_000;
  */
 export async function withFileMutex<T>(prefix: string, work: () => Promise<T>): Promise<T> {
   const claim = `${prefix}.${process.pid}`;
-  for (; ; await sleep(Math.random() * MAX_PAUSE_MS)) {
+  for (;;) {
     try {
       await writeFile(claim, '');
       if (!(await hasOtherClaim(prefix))) return await work();
     } finally {
       await rm(claim, { force: true });
     }
+    await sleep(Math.random() * MAX_PAUSE_MS);
   }
 }
 

@@ -1,6 +1,6 @@
 import { resources } from '#api';
 import { type BusInformerFactory } from '#controller';
-import { delay } from '#machinery';
+import { pollUntil } from '#machinery';
 import { type ClientFactory, type ComponentContext } from '#process';
 
 const READY_TIMEOUT_MS = 30_000;
@@ -45,9 +45,7 @@ export async function waitUntilReady(
   { clock, signal }: ComponentContext,
 ): Promise<void> {
   const start = clock.monotonic();
-  while (missing().length > 0) {
-    const limitMs = refusedWrites.list().length > 0 ? REFUSED_TIMEOUT_MS : READY_TIMEOUT_MS;
-    if (clock.monotonic() - start > limitMs) return;
-    await delay(clock, POLL_MS, signal);
-  }
+  const isRefused = (): boolean => refusedWrites.list().length > 0 && clock.monotonic() - start > REFUSED_TIMEOUT_MS;
+  const polling = { timeoutMs: READY_TIMEOUT_MS, intervalMs: POLL_MS, signal };
+  await pollUntil(clock, polling, () => missing().length === 0 || isRefused());
 }

@@ -1,6 +1,6 @@
 import { type CustomResourceDefinition, customResources, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type Clock, delay, ignoring } from '#machinery';
+import { type Clock, ignoring, pollUntil } from '#machinery';
 
 const pollMs = 50;
 const patienceMs = 60_000;
@@ -13,10 +13,9 @@ export async function installCrds(
 ): Promise<void> {
   const deadline = clock.monotonic() + patienceMs;
   for (const crd of crds) {
-    while (!(await install(client, crd))) {
-      if (clock.monotonic() > deadline) throw new Error(`the API does not serve ${crd.metadata?.name}`);
-      await delay(clock, pollMs);
-    }
+    const polling = { timeoutMs: deadline - clock.monotonic(), intervalMs: pollMs };
+    if (!(await pollUntil(clock, polling, () => install(client, crd))))
+      throw new Error(`the API does not serve ${crd.metadata?.name}`);
   }
 }
 

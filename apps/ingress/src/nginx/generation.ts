@@ -2,13 +2,12 @@ import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { chown, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sendRequest } from '#http';
-import { type Clock, delay } from '#machinery';
+import { type Clock, pollUntil } from '#machinery';
 import { type ConfigurationOptions, configurationFor, files } from './configuration';
 import { type Plan } from './plan';
 
-const startMs = 30_000;
+const startPolling = { timeoutMs: 30_000, intervalMs: 5 };
 const responseMs = 5_000;
-const pollMs = 5;
 
 export interface GenerationOptions {
   readonly directory: string;
@@ -57,11 +56,12 @@ export class Generation {
 
   /** Resolves when it accepts connections. Rejects if it does not start. */
   async ready(): Promise<void> {
-    const { clock } = this.options;
-    for (const deadline = clock.monotonic() + startMs; !(await this.responds()); await delay(clock, pollMs)) {
+    const isReady = await pollUntil(this.options.clock, startPolling, async () => {
+      if (await this.responds()) return true;
       if (this.hasEnded) throw new Error('nginx has ended while it was starting');
-      if (clock.monotonic() > deadline) throw new Error('nginx does not respond');
-    }
+      return false;
+    });
+    if (!isReady) throw new Error('nginx does not respond');
   }
 
   /** Hands over requests for which the new plan has other rules. Has effect before it returns. */

@@ -1,7 +1,8 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { type TLSSocket } from 'node:tls';
-import { type Clock, delay } from '#machinery';
+import { ignoreCodes } from '#host';
+import { type Clock, pollUntil } from '#machinery';
 import { withoutMapping } from '../table/networks';
 import { type Certificate, type Listener } from '../table/routing-table';
 import { ProxiedConnections } from './edge/proxied-connections';
@@ -86,15 +87,10 @@ export class PortServer implements ConnectionOwner {
 
   /** Accepts connections again, as soon as no other process does. Rejects if that takes too long. */
   async resume(clock: Clock): Promise<void> {
-    const deadline = clock.monotonic() + resumeMs;
-    for (;;) {
-      try {
-        return await this.bind(this.boundPort);
-      } catch (error) {
-        if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE' || clock.monotonic() > deadline) throw error;
-        await delay(clock, retryMs);
-      }
-    }
+    const tryToBind = () => this.bind(this.boundPort).then(() => true, ignoreCodes('EADDRINUSE'));
+    // The last attempt rejects with the system's error.
+    if (!(await pollUntil(clock, { timeoutMs: resumeMs, intervalMs: retryMs }, tryToBind)))
+      await this.bind(this.boundPort);
   }
 
   /** Takes requests from a web server that accepts the connections to this port. Call `stop` on the result. */

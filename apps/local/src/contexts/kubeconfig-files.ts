@@ -1,10 +1,9 @@
 import { isUtf8 } from 'node:buffer';
 import { existsSync, lstatSync, type Stats } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { dataDirectory, nameOf } from '#cluster';
-import { ignoreMissing, renameOver } from '#host';
-import { UserError } from '#machinery';
+import { ignoreCodes, ignoreMissing, renameOver } from '#host';
+import { pollUntil, systemClock, UserError } from '#machinery';
 import { KubeconfigDocument } from './kubeconfig-document';
 import fs from 'node:fs/promises';
 
@@ -94,13 +93,8 @@ async function makeDirectory(path: string): Promise<Access> {
 }
 
 async function lock(path: string): Promise<void> {
-  for (const deadline = Date.now() + LOCK_WAIT_MS; Date.now() < deadline; await sleep(LOCK_POLL_MS)) {
-    try {
-      return await fs.writeFile(path, '', { flag: 'wx' });
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-    }
-  }
+  const create = () => fs.writeFile(path, '', { flag: 'wx' }).then(() => true, ignoreCodes('EEXIST'));
+  if (await pollUntil(systemClock, { timeoutMs: LOCK_WAIT_MS, intervalMs: LOCK_POLL_MS }, create)) return;
   throw new UserError(`another program has locked it; delete ${path} if none is running`);
 }
 

@@ -1,5 +1,4 @@
 import { rm } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   ask,
   type ClusterReport,
@@ -11,7 +10,7 @@ import {
   ownNamespace,
   releaseStartupMemory,
 } from '#cluster';
-import { UserError } from '#machinery';
+import { pollUntil, systemClock, UserError } from '#machinery';
 import { onStopSignal } from '#process';
 import { RotatingLog } from '#host';
 import { createLogger } from '#telemetry';
@@ -81,10 +80,9 @@ export async function runForeground(
 
 async function askHolder(directory: DataDirectory): Promise<ClusterReport> {
   // A process that has just taken the lock may not listen on its socket yet.
-  for (const deadline = Date.now() + RESPONSE_MS; Date.now() < deadline; await sleep(POLL_MS)) {
-    const report = await ask(directory.socket, 'report');
-    if (report !== undefined) return report;
-  }
+  const polling = { timeoutMs: RESPONSE_MS, intervalMs: POLL_MS };
+  const report = await pollUntil(systemClock, polling, () => ask(directory.socket, 'report'));
+  if (report !== undefined) return report;
   const holder = await holderOf(directory);
   throw new UserError(
     `process ${holder?.pid ?? '?'} holds ${directory.root} but does not respond; stop it, or choose another --data-dir`,

@@ -1,11 +1,8 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { UserError } from '#machinery';
+import { pollUntil, systemClock, UserError } from '#machinery';
 import { ask } from './control-socket';
 import { type DataDirectory } from './data-directory';
 import { holderOf } from './directory-holder';
 import { isSameProcess, type ProcessIdentity } from './process-identity';
-
-const POLL_MS = 25;
 
 /**
  * Stops the process that holds the directory.
@@ -31,8 +28,6 @@ export async function stopHolder(
 
 /** Waits until the process has exited and the lock is released. False after the timeout. */
 async function hasEnded(directory: DataDirectory, holder: ProcessIdentity, seconds: number): Promise<boolean> {
-  for (const deadline = Date.now() + seconds * 1000; Date.now() < deadline; await sleep(POLL_MS)) {
-    if (!isSameProcess(holder) && (await holderOf(directory)) === undefined) return true;
-  }
-  return false;
+  const isGone = async (): Promise<boolean> => !isSameProcess(holder) && (await holderOf(directory)) === undefined;
+  return (await pollUntil(systemClock, { timeoutMs: seconds * 1000, intervalMs: 25 }, isGone)) ?? false;
 }

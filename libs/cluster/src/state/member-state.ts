@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readPrivateFile, writeFileAtomically } from '#host';
-import { type Clock, delay, UserError } from '#machinery';
+import { type Clock, pollUntil, UserError } from '#machinery';
 import { type CertificateRequest, keepPki } from '#pki';
 import { processUser } from '#process';
 import { connectStore, type KeyValueStore, type RestoreOptions, restoreSnapshot, StoreError } from '#store';
@@ -104,22 +104,16 @@ async function openStoreMembers(
 }
 
 async function waitUntilServing(store: KeyValueStore, clock: Clock, directory: DataDirectory): Promise<void> {
-  for (const deadline = clock.monotonic() + START_TIMEOUT_MS; ;) {
-    try {
-      await store.range({ key: 'x' });
-      return;
-    } catch (error) {
+  let cause: unknown;
+  const read = () =>
+    store.range({ key: 'x' }).catch((error: unknown) => {
       if (!(error instanceof StoreError)) throw error;
-      if (clock.monotonic() > deadline) {
-        const where = join(directory.members, 'log');
-        throw new UserError(
-          `the store members did not become ready within ${START_TIMEOUT_MS / 1_000} s; see ${where}`,
-          { cause: error },
-        );
-      }
-      await delay(clock, POLL_MS);
-    }
-  }
+      cause = error;
+      return undefined;
+    });
+  if (await pollUntil(clock, { timeoutMs: START_TIMEOUT_MS, intervalMs: POLL_MS }, read)) return;
+  const problem = `the store members did not become ready within ${START_TIMEOUT_MS / 1_000} s`;
+  throw new UserError(`${problem}; see ${join(directory.members, 'log')}`, { cause });
 }
 
 /** Endpoints and TLS files of the cluster's store members. Undefined if the cluster has none. */

@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { resources } from '#api';
 import { type ControllerDependencies, runReconciler, WorkQueue } from '#controller';
-import { delay, errorMessage, findCondition, ignoring, withTransitionTime } from '#machinery';
+import { errorMessage, findCondition, ignoring, pollUntil, withTransitionTime } from '#machinery';
 import { computeWireGuard, overlayDeviceName, wireGuard, type WireGuardOptions, type WireGuardPlan } from '#network';
 import { type RunningComponent } from '#telemetry';
 import { type TunnelState } from './wireguard-host';
@@ -69,14 +69,12 @@ export class WireGuardOverlay implements RunningComponent {
   /** Resolves when the tunnel has been set up. Before that, a new pod would reach other nodes in plaintext. */
   async beforeSandbox(): Promise<void> {
     const { clock } = this.deps;
-    const start = clock.monotonic();
-    this.lastSandboxAt = start;
-    while (this.state === undefined) {
-      if (clock.monotonic() - start >= SANDBOX_MS)
-        throw new Error(`WireGuard is not set up: ${this.message ?? 'the nodes are not known yet'}`);
-      await delay(clock, RETRY_MS, this.stopping.signal);
-    }
-    if (!this.state.hasBridge) this.queue.add('configure');
+    this.lastSandboxAt = clock.monotonic();
+    const polling = { timeoutMs: SANDBOX_MS, intervalMs: RETRY_MS, signal: this.stopping.signal };
+    const state = await pollUntil(clock, polling, () => this.state);
+    if (state === undefined)
+      throw new Error(`WireGuard is not set up: ${this.message ?? 'the nodes are not known yet'}`);
+    if (!state.hasBridge) this.queue.add('configure');
   }
 
   async stop(): Promise<void> {
@@ -123,9 +121,11 @@ export class WireGuardOverlay implements RunningComponent {
   /** An idle connection to the control socket of wireguard-go closes when the daemon ends, even if an earlier agent started it. */
   private watchDaemon(): void {
     if (this.daemon?.destroyed === false) return;
-    const socket = (this.daemon = connect(`/var/run/wireguard/${overlayDeviceName(this.options.cluster)}.sock`));
-    socket.on('error', (err) => this.deps.logger.debug({ err }, 'no wireguard-go; the kernel may have the device'));
-    socket.resume().once('end', () => {
+    this.daemon = connect(`/var/run/wireguard/${overlayDeviceName(this.options.cluster)}.sock`);
+    this.daemon.on('error', (err) =>
+      this.deps.logger.debug({ err }, 'no wireguard-go; the kernel may have the device'),
+    );
+    this.daemon.resume().once('end', () => {
       this.deps.logger.warn('wireguard-go has ended: starting it again');
       this.queue.addAfter('configure', RETRY_MS);
     });

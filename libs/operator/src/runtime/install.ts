@@ -3,11 +3,11 @@ import { type ObjectClient } from '#client';
 import {
   type Clock,
   type DeepReadonly,
-  delay,
   findCondition,
   ignoring,
   type KubernetesObject,
   objectKey,
+  pollUntil,
 } from '#machinery';
 import { type ClientConfigOf, crdManifests, webhookConfigurations } from '../manifests/api-extensions';
 import { deployedClientConfig } from '../manifests/operator-manifests';
@@ -22,8 +22,7 @@ export interface InstallOptions {
   readonly watchNamespace?: string;
 }
 
-const pollMs = 20;
-const pollAttempts = 500;
+const polling = { timeoutMs: 30_000, intervalMs: 20 };
 
 /** Applies the CRDs and the webhook configurations. Resolves when the API serves the CRDs. */
 export async function install(operator: OperatorDefinition, options: InstallOptions): Promise<void> {
@@ -99,12 +98,11 @@ async function refuseIfDeployed(operator: OperatorDefinition, client: ObjectClie
 }
 
 async function untilEstablished(name: string, { client, clock }: InstallOptions): Promise<void> {
-  for (let attempt = 0; attempt < pollAttempts; attempt++) {
+  const isEstablished = await pollUntil(clock, polling, async () => {
     const { status } = await client.get(resources.customResourceDefinitions, { namespace: '', name });
     const names = findCondition(status, 'NamesAccepted');
     if (names?.status === 'False') throw new Error(`the API refuses the names of the CRD ${name}: ${names.message}`);
-    if (findCondition(status, 'Established')?.status === 'True') return;
-    await delay(clock, pollMs);
-  }
-  throw new Error(`the CRD ${name} is not established: see \`kubectl describe crd ${name}\``);
+    return findCondition(status, 'Established')?.status === 'True';
+  });
+  if (!isEstablished) throw new Error(`the CRD ${name} is not established: see \`kubectl describe crd ${name}\``);
 }

@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { type Writable } from 'node:stream';
 import { type ContainerCreateOptions, type ContainerInfo } from 'dockerode';
 import { type ImageCredentials, type ImageStatus, type ImageContent } from '#images';
-import { delay, errorMessage } from '#machinery';
+import { errorMessage, pollUntil } from '#machinery';
 import { ignoreCodes } from '#host';
 import { execBounded } from '../bounded-exec';
 import { cgroupParentOf } from '../cgroups/parent';
@@ -489,11 +489,8 @@ export class DockerRuntime implements ContainerRuntime {
   private async stopWith(id: string, timeoutSeconds: number, signal: string): Promise<void> {
     const { clock } = this.options;
     await this.signalContainer(id, signal);
-    const deadline = clock.monotonic() + timeoutSeconds * 1000;
-    while (clock.monotonic() < deadline) {
-      if (!(await this.isRunning(id))) return;
-      await delay(clock, pollMs);
-    }
+    const polling = { timeoutMs: timeoutSeconds * 1000, intervalMs: pollMs };
+    if (await pollUntil(clock, polling, async () => !(await this.isRunning(id)))) return;
     await this.ignoring([304, 404], (docker) => docker.stopContainer(id, 0));
   }
 

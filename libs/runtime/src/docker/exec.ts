@@ -1,16 +1,15 @@
 import { once } from 'node:events';
 import { type Duplex, type Readable } from 'node:stream';
 import { type ExecInspectInfo } from 'dockerode';
-import { type Clock, delay } from '#machinery';
+import { type Clock, pollUntil } from '#machinery';
 import { type ExecOptions, RuntimeError } from '../container-runtime';
 import { killTree } from '../process-tree';
 import { followSizes } from '../terminal-sizes';
 import { type Engine } from './engine';
 import { framesOf } from './multiplexed';
 
-/** How often, and how many times, to ask for the exit code of a command whose output has ended. */
-const pollMs = 5;
-const polls = 400;
+/** The wait for the exit code of a command whose output has ended. */
+const exitPolling = { timeoutMs: 10_000, intervalMs: 5 };
 
 /**
  * The engine detaches a terminal on these keys. It cannot be told not to, and by default takes Ctrl-P and Ctrl-Q, of which it
@@ -122,10 +121,10 @@ function copyInput(stdin: Readable, socket: Duplex): () => void {
 }
 
 async function exitCodeOf(inspect: () => Promise<ExecInspectInfo>, clock: Clock): Promise<number> {
-  for (let attempt = 0; attempt < polls; attempt++) {
+  const exitCode = await pollUntil(clock, exitPolling, async () => {
     const { Running, ExitCode } = await inspect();
-    if (!Running && ExitCode !== null) return ExitCode;
-    await delay(clock, pollMs);
-  }
-  throw new RuntimeError('unavailable', 'the command closed its output but did not exit');
+    return Running || ExitCode === null ? undefined : ExitCode;
+  });
+  if (exitCode === undefined) throw new RuntimeError('unavailable', 'the command closed its output but did not exit');
+  return exitCode;
 }

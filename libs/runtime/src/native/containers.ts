@@ -1,7 +1,7 @@
 import { chown, mkdir, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type ImageStore, lowerFile } from '#images';
-import { delay } from '#machinery';
+import { pollUntil } from '#machinery';
 import { exists, removeDirectory } from '#host';
 import { removeCgroup } from '../cgroups/directories';
 import { type ContainerConfig, type ContainerStatus, RuntimeError, type SandboxConfig } from '../container-runtime';
@@ -15,7 +15,7 @@ import { type ResolvedUser, resolveUser } from './oci/image-user';
 import { containerSpec } from './oci/oci-spec';
 import { withJoinedUserNamespace } from './oci/pod-user-namespace';
 import { type OciSpec } from './oci/spec-types';
-import { isAlive, processRef, type ProcessRef, signalProcess } from './processes';
+import { isAlive, killAfter, processRef, type ProcessRef, signalProcess } from './processes';
 import { type ContainerRecord, newId } from './records';
 import { type SandboxDependencies } from './sandboxes';
 import { seccompProfile } from './seccomp/seccomp-profile';
@@ -120,9 +120,7 @@ export class Containers {
     const { layout, runtime, syscalls, records, images, user, clock, cgroupParent } = this.dependencies;
     await this.stop(record, 0);
     // Before it ends, the supervisor removes the container from the OCI runtime's state.
-    for (const deadline = clock.monotonic() + killMs; await isAlive(record.supervisor); await delay(clock, pollMs)) {
-      if (clock.monotonic() > deadline) await signalProcess(record.supervisor, 'SIGKILL');
-    }
+    await killAfter(clock, record.supervisor, killMs);
     if (await runtime.knows(record.id)) await runtime.delete(record.id);
     await removeCgroup(path.join(record.sandbox.cgroupParent ?? cgroupParent, record.id));
     await removeStagedMounts(syscalls, record.id);
@@ -249,11 +247,8 @@ export class Containers {
   }
 
   private async ends(record: ContainerRecord, timeoutMs: number): Promise<boolean> {
-    const { clock } = this.dependencies;
-    for (const deadline = clock.monotonic() + timeoutMs; ; await delay(clock, pollMs)) {
-      if ((await this.status(record)).state !== 'running') return true;
-      if (clock.monotonic() >= deadline) return false;
-    }
+    const hasEnded = async (): Promise<boolean> => (await this.status(record)).state !== 'running';
+    return (await pollUntil(this.dependencies.clock, { timeoutMs, intervalMs: pollMs }, hasEnded)) ?? false;
   }
 }
 

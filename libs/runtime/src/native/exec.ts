@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { randomUUID } from 'node:crypto';
 import { readFile, readlink, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { type Clock, delay } from '#machinery';
+import { type Clock, pollUntil } from '#machinery';
 import { ignoreCodes, readOptional, tryProgram } from '#host';
 import { type ExecOptions } from '../container-runtime';
 import { type ResolvedUser } from './oci/image-user';
@@ -12,8 +12,7 @@ import { type OciProcess } from './oci/spec-types';
 import { type OciRuntime, readSpec } from './oci-runtime/oci-runtime';
 import { type Size, followSizes } from '../terminal-sizes';
 
-const pollMs = 10;
-const maxPolls = 200;
+const terminalPolling = { timeoutMs: 5_000, intervalMs: 10 };
 /** The exit codes of a shell for a command that it cannot run. */
 const notFound = 127;
 const notExecutable = 126;
@@ -137,17 +136,19 @@ async function resizeTerminal(
     await tryProgram('stty', ['-F', terminal, 'rows', String(height), 'cols', String(width)]);
   };
   let isOuterSized = false;
-  for (let poll = 0; poll < maxPolls && script.exitCode === null; poll++) {
+  await pollUntil(clock, terminalPolling, async () => {
+    if (script.exitCode !== null) return true;
     if (!isOuterSized) {
       const outer = await terminalOf(await firstChild(script.pid ?? 0));
       if (outer !== undefined) await resize(outer);
       isOuterSized = outer !== undefined;
     }
     const pid = isOuterSized ? await readPid(pidFile) : undefined;
+    if (pid === undefined) return false;
     // The terminal's path is only valid in the container, so it is opened through the process's file descriptor.
-    if (pid !== undefined) return (await terminalOf(pid)) === undefined ? undefined : resize(`/proc/${pid}/fd/0`);
-    await delay(clock, pollMs);
-  }
+    if ((await terminalOf(pid)) !== undefined) await resize(`/proc/${pid}/fd/0`);
+    return true;
+  });
 }
 
 async function firstChild(pid: number): Promise<number | undefined> {

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import path from 'node:path';
-import { type Clock, delay } from '#machinery';
+import { type Clock, pollUntil } from '#machinery';
 import { exists, ignoreCodes } from '#host';
 import { Layout } from './layout';
 import { isAlive, processWithParent, type ProcessRef, signalProcess } from './processes';
@@ -45,15 +45,16 @@ export async function whileContainersStop<T>(
   guard.stdin.on('error', () => undefined);
   try {
     // A process may start another one until it has stopped.
-    for (const deadline = clock.monotonic() + stopLimitMs; ; await delay(clock, pollMs)) {
+    const hasPaused = await pollUntil(clock, { timeoutMs: stopLimitMs, intervalMs: pollMs }, async () => {
       const areAllStopped = (await Promise.all([...stopped.keys()].map(isStopped))).every(Boolean);
       const running = (await processesOf(writers)).filter(({ pid }) => !stopped.has(pid));
-      if (areAllStopped && running.length === 0) break;
-      if (clock.monotonic() > deadline) throw new Error(`containers have not paused within ${stopLimitMs / 1000} s`);
+      if (areAllStopped && running.length === 0) return true;
       for (const one of running) stopped.set(one.pid, one);
       guard.stdin.write(running.map(({ pid }) => `${pid}\n`).join(''));
       for (const one of stopped.values()) await signalProcess(one, 'SIGSTOP');
-    }
+      return false;
+    });
+    if (!hasPaused) throw new Error(`containers have not paused within ${stopLimitMs / 1000} s`);
     return await work();
   } finally {
     // Resume children before their parents: a shell with job control would treat a stopped child as a suspended job.

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { ignoreCodes } from '#host';
+import { type Clock, pollUntil } from '#machinery';
 
 /** The kernel's flag of a process that has begun to exit. A zombie keeps it. */
 const PF_EXITING = 0x4;
@@ -45,6 +46,18 @@ export async function signalProcess(ref: ProcessRef | undefined, signal: NodeJS.
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
   }
+}
+
+/** Waits until the process has ended. Resolves to false if it still runs after `timeoutMs`. */
+export async function waitForExit(clock: Clock, ref: ProcessRef | undefined, timeoutMs: number): Promise<boolean> {
+  return (await pollUntil(clock, { timeoutMs, intervalMs: 5 }, async () => !(await isAlive(ref)))) ?? false;
+}
+
+/** Gives the process `graceMs` to end by itself, and then kills it. Resolves when it has ended, however long that takes. */
+export async function killAfter(clock: Clock, ref: ProcessRef | undefined, graceMs: number): Promise<void> {
+  if (await waitForExit(clock, ref, graceMs)) return;
+  await signalProcess(ref, 'SIGKILL');
+  await waitForExit(clock, ref, Infinity);
 }
 
 /** The fields of /proc/pid/stat after the command name, which may contain spaces and parentheses (proc(5)). */

@@ -1,6 +1,6 @@
 import { readdir, rmdir } from 'node:fs/promises';
 import path from 'node:path';
-import { type Clock, delay } from '#machinery';
+import { type Clock } from '#machinery';
 import { exists, ignoreCodes, ignoreMissing, removeDirectory } from '#host';
 import { cgroupTree } from '../cgroups/directories';
 import { cgroupOf } from '../cgroups/parent';
@@ -10,13 +10,11 @@ import { unmount } from './mounts';
 import { CniNetwork, standardCniDirectories } from './network/cni/cni-network';
 import { purgeNetwork } from './network/native-network';
 import { findPrograms } from './oci-runtime/find-programs';
-import { isAlive, signalProcess } from './processes';
+import { killAfter } from './processes';
 import { Records } from './records';
 import { networkNamespace } from './sandboxes';
 import { removeStagedMounts } from './staged-mounts';
 import { SyscallHelper } from './syscall-helper';
-
-const pollMs = 10;
 
 export interface NativePurge extends Pick<PodNetworkConfig, 'cluster' | 'bridge'> {
   /** Contains one directory for each node of the cluster. */
@@ -77,10 +75,7 @@ async function purgeRuntime(layout: Layout, records: Records, syscalls: SyscallH
     ...[...records.containers.values()].flatMap(({ main, supervisor }) => [main, supervisor]),
     ...[...records.sandboxes.values()].map(({ pause }) => pause),
   ];
-  for (const one of processes) {
-    await signalProcess(one, 'SIGKILL');
-    while (await isAlive(one)) await delay(clock, pollMs);
-  }
+  for (const one of processes) await killAfter(clock, one, 0);
   for (const id of [...records.containers.keys(), ...records.sandboxes.keys()]) await removeStagedMounts(syscalls, id);
   for (const id of await readdir(layout.containers)) await unmount(syscalls, layout.rootfs(id));
   for (const id of await readdir(layout.sandboxes)) await unmount(syscalls, layout.shm(id));

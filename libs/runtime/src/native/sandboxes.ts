@@ -1,7 +1,7 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { pauseCode, staticElf, thisArchitecture } from '#images';
-import { type Clock, delay, errorMessage } from '#machinery';
+import { type Clock, errorMessage } from '#machinery';
 import { ignoreMissing } from '#host';
 import { removeCgroup } from '../cgroups/directories';
 import { RuntimeError, type SandboxConfig } from '../container-runtime';
@@ -14,12 +14,11 @@ import { type NativeNetwork } from './network/native-network';
 import { type OciRuntime } from './oci-runtime/oci-runtime';
 import { type HostPrivileges, sandboxSpec } from './oci/oci-spec';
 import { withNewUserNamespace } from './oci/pod-user-namespace';
-import { holdsNamespaces, isAlive, processRef, type ProcessRef, signalProcess } from './processes';
+import { holdsNamespaces, processRef, type ProcessRef, signalProcess, waitForExit } from './processes';
 import { newId, type Records, type SandboxRecord } from './records';
 import { removeStagedMounts, StagedMounts } from './staged-mounts';
 import { type SyscallHelper } from './syscall-helper';
 
-const pollMs = 5;
 /** How long a process may take to end after SIGKILL. */
 const killMs = 10_000;
 
@@ -88,10 +87,8 @@ export class Sandboxes {
     if (cni !== undefined)
       await this.dependencies.cni.remove(record.id, record.config, cni, await networkNamespace(pause));
     await signalProcess(pause, 'SIGKILL');
-    for (const deadline = clock.monotonic() + killMs; await isAlive(pause); await delay(clock, pollMs)) {
-      if (clock.monotonic() < deadline) continue;
+    if (!(await waitForExit(clock, pause, killMs)))
       throw new RuntimeError('unavailable', `the pause process of sandbox ${record.id} did not end after SIGKILL`);
-    }
     if (await runtime.knows(record.id)) await runtime.delete(record.id);
     if (!record.config.hostNetwork && cni === undefined) await network.disconnect(record.id);
     if (records.sandboxes.has(record.id)) await records.putStoppedSandbox(record);

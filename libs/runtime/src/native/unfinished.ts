@@ -1,14 +1,13 @@
 import { readdir, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { type Clock, delay } from '#machinery';
+import { type Clock } from '#machinery';
 import { ignoreCodes } from '#host';
 import { type Layout } from './layout';
-import { isAlive, processWithParent, type ProcessRef, signalProcess } from './processes';
+import { isAlive, killAfter, processWithParent, type ProcessRef } from './processes';
 import { type OciRuntime } from './oci-runtime/oci-runtime';
 import { type Records } from './records';
 import { syscallHelperProgram } from './syscall-helper';
 
-const pollMs = 10;
 /** How long leftover processes may take to end before they are killed. */
 const patienceMs = 10_000;
 
@@ -96,12 +95,7 @@ function isOrphanedHelper(args: readonly string[], parent: number): boolean {
 }
 
 async function ends(clock: Clock, processes: readonly FoundProcess[]): Promise<void> {
-  const deadline = clock.monotonic() + patienceMs;
-  for (const { ref } of processes) {
-    for (; await isAlive(ref); await delay(clock, pollMs)) {
-      if (clock.monotonic() > deadline) await signalProcess(ref, 'SIGKILL');
-    }
-  }
+  await Promise.all(processes.map(({ ref }) => killAfter(clock, ref, patienceMs)));
 }
 
 async function argumentsOf(pid: number): Promise<string[]> {

@@ -1,6 +1,6 @@
 import { type Container, type Pod, type PodSpec, type ServiceAccount, type Volume } from '#api';
 import { expandGenerateName } from '#client';
-import { type Clock, type DeepReadonly, delay, forbidden, goQuote } from '#machinery';
+import { type Clock, type DeepReadonly, forbidden, goQuote, pollUntil } from '#machinery';
 import { type AdmissionPlugin, type LookUp } from '../admission';
 
 const mirrorAnnotation = 'kubernetes.io/config.mirror';
@@ -8,12 +8,10 @@ const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
 const volumePrefix = 'kube-api-access-';
 /** Slightly more than an hour, so that clients that reload hourly always find a valid token. */
 const expirationSeconds = 3607;
-/** How often to look for the account `default`, which a controller creates after the namespace. */
-const attempts = 10;
 
 /**
  * Requires that a pod's service account exists, and mounts a token for it. Waits one to two seconds for the account
- * `default`, so that clients can create pods immediately after a namespace.
+ * `default`, which a controller creates, so that clients can create pods immediately after a namespace.
  */
 export function serviceAccountAdmission(
   lookUp: LookUp<ServiceAccount>,
@@ -24,12 +22,7 @@ export function serviceAccountAdmission(
     const account = await lookUp(namespace, name);
     if (account !== undefined || name !== 'default') return account;
     const intervalMs = 100 + Math.floor(random() * 100);
-    for (let attempt = 2; attempt <= attempts; attempt++) {
-      await delay(clock, intervalMs);
-      const created = await lookUp(namespace, name);
-      if (created !== undefined) return created;
-    }
-    return undefined;
+    return pollUntil(clock, { timeoutMs: 9 * intervalMs, intervalMs }, () => lookUp(namespace, name));
   };
   return {
     name: 'ServiceAccount',

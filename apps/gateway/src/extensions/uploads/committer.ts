@@ -13,11 +13,11 @@ import {
 import {
   badRequest,
   type Clock,
-  delay,
   errorMessage,
   formatTime,
   hasReason,
   ignoring,
+  pollUntil,
   serviceUnavailable,
 } from '#machinery';
 import { ResourceTable } from '../../core/resources/resource-table';
@@ -48,11 +48,8 @@ export class Committer {
     if (metadata?.deletionTimestamp !== undefined) throw badRequest(`the namespace ${namespace} is being deleted`);
     if (findUploadedImages(this.table) !== undefined) return;
     await ignoring(this.client.create(resources.customResourceDefinitions, uploadedImageDefinition), 'AlreadyExists');
-    for (let checks = 0; findUploadedImages(this.table) === undefined; checks++) {
-      if (checks === 200)
-        throw serviceUnavailable(`the CRD ${uploadedImageDefinition.metadata?.name} is not established`);
-      await delay(this.clock, 50);
-    }
+    if (!(await pollUntil(this.clock, { timeoutMs: 10_000, intervalMs: 50 }, () => findUploadedImages(this.table))))
+      throw serviceUnavailable(`the CRD ${uploadedImageDefinition.metadata?.name} is not established`);
   }
 
   /** May be repeated, also on another server. */
