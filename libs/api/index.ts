@@ -16,6 +16,14 @@ export {
   parseGroupVersion,
   groupVersionPath,
 } from './src/resource';
+export {
+  ageColumn,
+  buildCrd,
+  buildCrdWithVersions,
+  type CrdColumn,
+  declareCustomResource,
+  openObject,
+} from './src/build-crd';
 export { customResources, storedVersion } from './src/custom-resources';
 export { allResources, findKind, resources } from './src/resources';
 export { allSchemas, findSchema, schemaFor } from './src/schemas';

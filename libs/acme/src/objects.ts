@@ -1,4 +1,4 @@
-import type { Resource } from '#api';
+import { declareCustomResource } from '#api';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
 
 export type FailureReason = 'SelfCheck' | 'Unavailable' | 'Refused' | 'RateLimited' | 'Storage';
@@ -50,19 +50,11 @@ export interface AcmeStatus {
   }[];
 }
 
-export const acmeCertificates: Resource<AcmeCertificate> = {
-  group: 'ingress.nestor.dev',
-  version: 'v1alpha1',
-  kind: 'AcmeCertificate',
-  listKind: 'AcmeCertificateList',
-  singular: 'acmecertificate',
-  plural: 'acmecertificates',
-  shortNames: [],
-  categories: [],
-  namespaced: false,
-  verbs: ['create', 'delete', 'get', 'list', 'update', 'watch'],
-  subresources: [],
-};
+export const acmeCertificates = declareCustomResource<AcmeCertificate>(
+  'ingress.nestor.dev/v1alpha1',
+  'AcmeCertificate',
+  { namespaced: false },
+);
 
 /** Tenants cannot read the records, so their Ingresses and Gateways get events. A failure is repeated for as long as it lasts. */
 export const acmeEvents = {

@@ -27,7 +27,7 @@ export {
 } from './src/objects';
 export { chooseYielding, disposableVolumes, findDependent } from './src/retention';
 export { isLaterSnapshot, parseSnapshot, snapshotName } from './src/snapshot-names';
-export { findMalformation, type ObjectSchema, openObject, schemaOf, wellFormed } from './src/schemas';
+export { findMalformation, schemaOf, wellFormed } from './src/schemas';
 export {
   snapshotApi,
   type VolumeSnapshot,

@@ -1,5 +1,4 @@
-import { allVerbs, type Resource } from '#api';
-import { type KubernetesObject } from '#machinery';
+import { declareCustomResource } from '#api';
 import {
   type OverridePolicy,
   type PropagationPolicy,
@@ -8,76 +7,53 @@ import {
   type ServiceImport,
 } from './types';
 
-interface Names {
-  readonly plural: string;
-  readonly shortNames?: readonly string[];
-  readonly namespaced: boolean;
-  readonly hasStatus?: boolean;
-}
-
-function resource<T extends KubernetesObject>(apiVersion: string, kind: string, names: Names): Resource<T> {
-  const [group = '', version = ''] = apiVersion.split('/');
-  const { plural, shortNames = [], namespaced, hasStatus = false } = names;
-  return {
-    group,
-    version,
-    kind,
-    listKind: `${kind}List`,
-    plural,
-    singular: kind.toLowerCase(),
-    shortNames,
-    categories: group.endsWith('.karmada.io') ? ['karmada-io'] : [],
-    namespaced,
-    verbs: allVerbs,
-    subresources: hasStatus ? [{ name: 'status', kind, verbs: ['get', 'patch', 'update'] }] : [],
-  };
-}
-
 const policies = 'policy.karmada.io/v1alpha1';
 const work = 'work.karmada.io/v1alpha2';
 const multicluster = 'multicluster.x-k8s.io/v1alpha1';
+const categories = ['karmada-io'];
 
-export const propagationPolicies = resource<PropagationPolicy>(policies, 'PropagationPolicy', {
+export const propagationPolicies = declareCustomResource<PropagationPolicy>(policies, 'PropagationPolicy', {
   plural: 'propagationpolicies',
   shortNames: ['pp'],
   namespaced: true,
+  categories,
 });
-export const clusterPropagationPolicies = resource<PropagationPolicy>(policies, 'ClusterPropagationPolicy', {
-  plural: 'clusterpropagationpolicies',
-  shortNames: ['cpp'],
-  namespaced: false,
-});
-export const overridePolicies = resource<OverridePolicy>(policies, 'OverridePolicy', {
+export const clusterPropagationPolicies = declareCustomResource<PropagationPolicy>(
+  policies,
+  'ClusterPropagationPolicy',
+  { plural: 'clusterpropagationpolicies', shortNames: ['cpp'], namespaced: false, categories },
+);
+export const overridePolicies = declareCustomResource<OverridePolicy>(policies, 'OverridePolicy', {
   plural: 'overridepolicies',
   shortNames: ['op'],
   namespaced: true,
+  categories,
 });
-export const clusterOverridePolicies = resource<OverridePolicy>(policies, 'ClusterOverridePolicy', {
+export const clusterOverridePolicies = declareCustomResource<OverridePolicy>(policies, 'ClusterOverridePolicy', {
   plural: 'clusteroverridepolicies',
   shortNames: ['cop'],
   namespaced: false,
+  categories,
 });
-export const resourceBindings = resource<ResourceBinding>(work, 'ResourceBinding', {
-  plural: 'resourcebindings',
+export const resourceBindings = declareCustomResource<ResourceBinding>(work, 'ResourceBinding', {
   shortNames: ['rb'],
   namespaced: true,
   hasStatus: true,
+  categories,
 });
-export const clusterResourceBindings = resource<ResourceBinding>(work, 'ClusterResourceBinding', {
-  plural: 'clusterresourcebindings',
+export const clusterResourceBindings = declareCustomResource<ResourceBinding>(work, 'ClusterResourceBinding', {
   shortNames: ['crb'],
   namespaced: false,
   hasStatus: true,
+  categories,
 });
 /** The Multi-Cluster Services API. */
-export const serviceExports = resource<ServiceExport>(multicluster, 'ServiceExport', {
-  plural: 'serviceexports',
+export const serviceExports = declareCustomResource<ServiceExport>(multicluster, 'ServiceExport', {
   shortNames: ['svcex'],
   namespaced: true,
   hasStatus: true,
 });
-export const serviceImports = resource<ServiceImport>(multicluster, 'ServiceImport', {
-  plural: 'serviceimports',
+export const serviceImports = declareCustomResource<ServiceImport>(multicluster, 'ServiceImport', {
   shortNames: ['svcim'],
   namespaced: true,
   hasStatus: true,

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import { type AcmeCertificate, acmeCertificates, type AcmeStatus } from '#acme';
-import { type CustomResourceDefinition, resources } from '#api';
+import { buildCrd, openObject, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
   type ControllerDependencies,
@@ -12,33 +12,25 @@ import {
 } from '#controller';
 import { type DeepReadonly, hasReason, ignoring, objectKey } from '#machinery';
 
-const { group, version, kind, plural } = acmeCertificates;
-const columns = { Hosts: '.spec.hosts', Expires: '.status.certificate.notAfter', Problem: '.status.problem' };
+const { group, version, kind } = acmeCertificates;
+const text = { type: 'string' };
 
-/** It has no schema, so that an older server prunes no field of a newer one. */
-const definition: CustomResourceDefinition = {
-  apiVersion: 'apiextensions.k8s.io/v1',
-  kind: 'CustomResourceDefinition',
-  metadata: { name: `${plural}.${group}` },
-  spec: {
-    group,
-    names: { kind, plural },
-    scope: 'Cluster',
-    versions: [
-      {
-        name: version,
-        served: true,
-        storage: true,
-        schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
-        additionalPrinterColumns: Object.entries(columns).map(([name, jsonPath]) => ({
-          name,
-          type: 'string',
-          jsonPath,
-        })),
-      },
-    ],
-  },
-};
+/** It requires no field and keeps unknown ones, because servers of two versions write the records during an upgrade. */
+const schema = openObject({
+  spec: openObject({
+    namespace: text,
+    secretName: text,
+    hosts: { type: 'array', items: text },
+    directory: text,
+    email: text,
+  }),
+  status: openObject({ problem: text, certificate: openObject({ serialNumber: text, renewAt: text, notAfter: text }) }),
+});
+const definition = buildCrd(acmeCertificates, schema, [
+  ['Hosts', 'string', '.spec.hosts'],
+  ['Expires', 'string', '.status.certificate.notAfter'],
+  ['Problem', 'string', '.status.problem'],
+]);
 
 export function secretKey({ spec }: Pick<AcmeCertificate, 'spec'>): string {
   return `${spec.namespace}/${spec.secretName}`;

@@ -1,4 +1,4 @@
-import { allVerbs, type Resource, type Taint } from '#api';
+import { declareCustomResource, type Taint } from '#api';
 import { type KubernetesObject } from '#machinery';
 
 /** `metav1.Condition`. */
@@ -32,16 +32,8 @@ export interface ClusterStatus {
 }
 
 /** The federation controller installs the definition. */
-export const clusters: Resource<Cluster> = {
-  group: 'cluster.karmada.io',
-  version: 'v1alpha1',
-  kind: 'Cluster',
-  listKind: 'ClusterList',
-  plural: 'clusters',
-  singular: 'cluster',
-  shortNames: [],
+export const clusters = declareCustomResource<Cluster>('cluster.karmada.io/v1alpha1', 'Cluster', {
   categories: ['karmada-io'],
   namespaced: false,
-  verbs: allVerbs,
-  subresources: [{ name: 'status', kind: 'Cluster', verbs: ['get', 'patch', 'update'] }],
-};
+  hasStatus: true,
+});

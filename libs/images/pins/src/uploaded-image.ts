@@ -1,4 +1,4 @@
-import { allVerbs, type Resource } from '#api';
+import { declareCustomResource } from '#api';
 import { type KubernetesObject } from '#machinery';
 import { digestOf } from '../../src/content/digest';
 import { type ImageStatus } from '../../src/image-service';
@@ -24,19 +24,9 @@ export interface UploadedImage extends KubernetesObject {
   };
 }
 
-export const uploadedImages: Resource<UploadedImage> = {
-  group: 'images.nestor.dev',
-  version: 'v1alpha1',
-  kind: 'UploadedImage',
-  listKind: 'UploadedImageList',
-  singular: 'uploadedimage',
-  plural: 'uploadedimages',
-  shortNames: [],
-  categories: [],
+export const uploadedImages = declareCustomResource<UploadedImage>('images.nestor.dev/v1alpha1', 'UploadedImage', {
   namespaced: true,
-  verbs: allVerbs,
-  subresources: [],
-};
+});
 
 const prefixOnNode = 'nestor.local/uploads/';
 

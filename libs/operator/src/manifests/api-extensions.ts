@@ -1,4 +1,5 @@
 import {
+  buildCrdWithVersions,
   type CustomResourceDefinition,
   findKind,
   type LabelSelector,
@@ -7,7 +8,6 @@ import {
   type ValidatingWebhookConfiguration,
 } from '#api';
 import { convertedCrds, type OperatorDefinition } from '../operator-definition';
-import { scopeOf } from '../resources/define-resource';
 import { type AdmissionHook, hookId } from '../webhooks/decorators';
 import { admissionPath, conversionPath } from '../webhooks/reviews';
 
@@ -21,25 +21,13 @@ const configurationKinds = {
 
 export function crdManifests(operator: OperatorDefinition, clientConfigOf: ClientConfigOf): CustomResourceDefinition[] {
   return [...operator.crds].map(([name, versions]) => {
-    const hub = versions[0]!;
-    const { group, kind, listKind, plural, singular, shortNames, categories } = hub;
-    const webhook = () => ({ conversionReviewVersions: ['v1'], clientConfig: clientConfigOf(conversionPath) });
-    return {
-      apiVersion: 'apiextensions.k8s.io/v1',
-      kind: 'CustomResourceDefinition',
-      metadata: { name },
-      spec: {
-        group,
-        scope: scopeOf(hub),
-        names: {
-          ...{ kind, listKind, plural, singular },
-          ...(shortNames.length > 0 && { shortNames: [...shortNames] }),
-          ...(categories.length > 0 && { categories: [...categories] }),
-        },
-        versions: versions.map(({ crdVersion }) => crdVersion),
-        ...(convertedCrds(operator).includes(name) && { conversion: { strategy: 'Webhook', webhook: webhook() } }),
-      },
-    };
+    const crd = buildCrdWithVersions(
+      versions[0]!,
+      versions.map(({ crdVersion }) => crdVersion),
+    );
+    if (!convertedCrds(operator).includes(name)) return crd;
+    const webhook = { conversionReviewVersions: ['v1'], clientConfig: clientConfigOf(conversionPath) };
+    return { ...crd, spec: { ...crd.spec, conversion: { strategy: 'Webhook', webhook } } };
   });
 }
 

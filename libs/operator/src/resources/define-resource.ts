@@ -130,7 +130,7 @@ export function isCustomResource(resource: ResourceDefinition): resource is Cust
   return 'crdVersion' in resource;
 }
 
-export function scopeOf({ namespaced }: ResourceDefinition): Scope {
+function scopeOf({ namespaced }: ResourceDefinition): Scope {
   return namespaced ? 'Namespaced' : 'Cluster';
 }
 

@@ -1,4 +1,4 @@
-import { allVerbs, type Resource } from '#api';
+import { declareCustomResource } from '#api';
 import { type KubernetesObject, type ObjectMeta } from '#machinery';
 
 export const replicated = {
@@ -202,18 +202,8 @@ export function pendingSwitch(
   return group.find(({ lastSwitch }) => lastSwitch?.handovers[name]?.generation === generation)?.lastSwitch;
 }
 
-export const replicatedVolumes = customResource<ReplicatedVolume>('ReplicatedVolume');
-export const volumePools = customResource<VolumePool>('VolumePool');
-
-export function customResource<T extends KubernetesObject>(kind: string): Resource<T> {
-  const singular = kind.toLowerCase();
-  const names = { kind, listKind: `${kind}List`, singular, plural: `${singular}s`, shortNames: [], categories: [] };
-  return {
-    ...names,
-    group: 'volumes.nestor.dev',
-    version: 'v1alpha1',
-    namespaced: false,
-    verbs: allVerbs,
-    subresources: [],
-  };
-}
+const apiVersion = 'volumes.nestor.dev/v1alpha1';
+export const replicatedVolumes = declareCustomResource<ReplicatedVolume>(apiVersion, 'ReplicatedVolume', {
+  namespaced: false,
+});
+export const volumePools = declareCustomResource<VolumePool>(apiVersion, 'VolumePool', { namespaced: false });

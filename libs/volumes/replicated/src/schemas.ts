@@ -1,33 +1,15 @@
-import { type Resource } from '#api';
+import { type JSONSchemaProps, openObject, type Resource } from '#api';
 import { errorMessage, isObject, type KubernetesObject } from '#machinery';
 import { replicatedVolumes } from './objects';
 
-/** The part of OpenAPI that `conform` understands. */
-export interface ObjectSchema {
-  readonly type: 'object' | 'array' | 'string' | 'integer' | 'boolean';
-  readonly properties?: Readonly<Record<string, ObjectSchema>>;
-  readonly additionalProperties?: ObjectSchema;
-  readonly required?: readonly string[];
-  readonly items?: ObjectSchema;
-  readonly pattern?: string;
-  readonly default?: unknown;
-  readonly 'x-kubernetes-preserve-unknown-fields'?: true;
-}
-
-/** It preserves unknown fields, so that an older server prunes no field of a newer one. */
-export function openObject(properties: Record<string, ObjectSchema>, ...required: string[]): ObjectSchema {
-  const schema = { type: 'object', properties, 'x-kubernetes-preserve-unknown-fields': true } as const;
-  return required.length > 0 ? { ...schema, required } : schema;
-}
-
-const text: ObjectSchema = { type: 'string' };
-const integer: ObjectSchema = { type: 'integer' };
-const flag: ObjectSchema = { type: 'boolean' };
-const listOf = (items: ObjectSchema): ObjectSchema => ({ type: 'array', items });
-const mapOf = (values: ObjectSchema): ObjectSchema => ({ type: 'object', additionalProperties: values });
-const withDefault = (schema: ObjectSchema, value: unknown): ObjectSchema => ({ ...schema, default: value });
+const text: JSONSchemaProps = { type: 'string' };
+const integer: JSONSchemaProps = { type: 'integer' };
+const flag: JSONSchemaProps = { type: 'boolean' };
+const listOf = (items: JSONSchemaProps): JSONSchemaProps => ({ type: 'array', items });
+const mapOf = (values: JSONSchemaProps): JSONSchemaProps => ({ type: 'object', additionalProperties: values });
+const withDefault = (schema: JSONSchemaProps, value: unknown): JSONSchemaProps => ({ ...schema, default: value });
 const names = listOf(text);
-const snapshot: ObjectSchema = { type: 'string', pattern: String.raw`^g\d+-\d{8}T\d{6}\.\d{3}Z$` };
+const snapshot: JSONSchemaProps = { type: 'string', pattern: String.raw`^g\d+-\d{8}T\d{6}\.\d{3}Z$` };
 
 const generation = { generation: integer, generationId: text, primary: text };
 const handover = openObject({ generation: integer, from: text, snapshot: text }, 'generation', 'from', 'snapshot');
@@ -86,7 +68,7 @@ const poolStatus = openObject({
 const poolSchema = openObject({ status: withDefault(poolStatus, { allocatableBytes: 0, unknownVolumes: [] }) });
 
 /** @param resource `replicatedVolumes` or `volumePools` */
-export function schemaOf({ kind }: Pick<Resource<unknown>, 'kind'>): ObjectSchema {
+export function schemaOf({ kind }: Pick<Resource<unknown>, 'kind'>): JSONSchemaProps {
   return kind === replicatedVolumes.kind ? volumeSchema : poolSchema;
 }
 
@@ -117,15 +99,18 @@ export function findMalformation(resource: Resource<unknown>, object: object): s
   return check(resource, object).malformation;
 }
 
-/** @returns a copy with the defaults @throws for the first field that is wrong */
-function conform(schema: ObjectSchema, value: unknown, path: string): unknown {
+/**
+ * Returns a copy with the defaults. It understands only the part of OpenAPI that the schemas above use.
+ * @throws for the first field that is wrong
+ */
+function conform(schema: JSONSchemaProps, value: unknown, path: string): unknown {
   const { type, properties = {}, additionalProperties, required = [], items, pattern = '' } = schema;
   if (type === 'array' && Array.isArray(value))
-    return value.map((item, index) => conform(items!, item, `${path}[${index}]`));
+    return value.map((item, index) => conform(items as JSONSchemaProps, item, `${path}[${index}]`));
   if (type === 'object' && isObject(value)) {
     const result: Record<string, unknown> = { ...value };
     for (const key of Object.keys(additionalProperties ? value : properties)) {
-      const inner = additionalProperties ?? properties[key]!;
+      const inner = (additionalProperties ?? properties[key]) as JSONSchemaProps;
       const given = value[key] ?? inner.default;
       if (given === undefined && required.includes(key)) throw new Error(`${path}.${key} is missing`);
       if (given === undefined) delete result[key];

@@ -1,6 +1,5 @@
-import { type Resource } from '#api';
+import { declareCustomResource } from '#api';
 import { type KubernetesObject } from '#machinery';
-import { customResource } from './objects';
 
 /** The names that kubernetes-csi/external-snapshotter uses, so that its controller and Nestor's can work on the same objects. */
 export const snapshotApi = {
@@ -59,27 +58,20 @@ export interface VolumeSnapshotClass extends KubernetesObject {
   readonly deletionPolicy: DeletionPolicy;
 }
 
-const api = { group: snapshotApi.group, version: 'v1' };
-const withStatus = (kind: string): Pick<Resource<unknown>, 'subresources'> => ({
-  subresources: [{ name: 'status', kind, verbs: ['get', 'patch', 'update'] }],
-});
+const apiVersion = `${snapshotApi.group}/v1`;
 
-export const volumeSnapshots: Resource<VolumeSnapshot> = {
-  ...customResource('VolumeSnapshot'),
-  ...api,
-  ...withStatus('VolumeSnapshot'),
-  namespaced: true,
+export const volumeSnapshots = declareCustomResource<VolumeSnapshot>(apiVersion, 'VolumeSnapshot', {
   shortNames: ['vs'],
-};
-export const volumeSnapshotContents: Resource<VolumeSnapshotContent> = {
-  ...customResource('VolumeSnapshotContent'),
-  ...api,
-  ...withStatus('VolumeSnapshotContent'),
-  shortNames: ['vsc', 'vscs'],
-};
-export const volumeSnapshotClasses: Resource<VolumeSnapshotClass> = {
-  ...customResource('VolumeSnapshotClass'),
-  ...api,
+  namespaced: true,
+  hasStatus: true,
+});
+export const volumeSnapshotContents = declareCustomResource<VolumeSnapshotContent>(
+  apiVersion,
+  'VolumeSnapshotContent',
+  { shortNames: ['vsc', 'vscs'], namespaced: false, hasStatus: true },
+);
+export const volumeSnapshotClasses = declareCustomResource<VolumeSnapshotClass>(apiVersion, 'VolumeSnapshotClass', {
   plural: 'volumesnapshotclasses',
   shortNames: ['vsclass', 'vsclasses'],
-};
+  namespaced: false,
+});

@@ -1,7 +1,7 @@
-import { type ClusterRole, type ClusterRoleBinding, type CustomResourceDefinition } from '#api';
+import { buildCrd, type ClusterRole, type ClusterRoleBinding, openObject } from '#api';
 import { uploadedImages } from '#images/pins';
 
-const { group, version, kind, plural } = uploadedImages;
+const { group, plural } = uploadedImages;
 const rbac = 'rbac.authorization.k8s.io';
 const apiGroups = [group];
 
@@ -30,36 +30,12 @@ export const uploadRoleBindings: readonly ClusterRoleBinding[] = [
 ];
 
 const digest = { type: 'string', pattern: '^sha256:[0-9a-f]{64}$' };
-const objectWith = (properties: Record<string, object>): object => ({
-  type: 'object',
-  properties,
-  required: Object.keys(properties),
-  'x-kubernetes-preserve-unknown-fields': true,
-});
-const versions = {
-  type: 'array',
-  minItems: 1,
-  items: objectWith({ id: digest, layers: { type: 'array', items: digest } }),
-};
+const version = openObject({ id: digest, layers: { type: 'array', items: digest } }, 'id', 'layers');
+const versions = { type: 'array', minItems: 1, items: version };
+const spec = openObject({ image: { type: 'string' }, versions }, 'image', 'versions');
 
-export const uploadedImageDefinition: CustomResourceDefinition = {
-  metadata: { name: `${plural}.${group}` },
-  spec: {
-    group,
-    names: { kind, plural },
-    scope: 'Namespaced',
-    versions: [
-      {
-        name: version,
-        served: true,
-        storage: true,
-        schema: { openAPIV3Schema: objectWith({ spec: objectWith({ image: { type: 'string' }, versions }) }) },
-        additionalPrinterColumns: [
-          { name: 'Image', type: 'string', jsonPath: '.spec.image' },
-          { name: 'By', type: 'string', jsonPath: '.spec.versions[0].uploadedBy' },
-          { name: 'Uploaded', type: 'date', jsonPath: '.spec.versions[0].uploadedAt' },
-        ],
-      },
-    ],
-  },
-};
+export const uploadedImageDefinition = buildCrd(uploadedImages, openObject({ spec }, 'spec'), [
+  ['Image', 'string', '.spec.image'],
+  ['By', 'string', '.spec.versions[0].uploadedBy'],
+  ['Uploaded', 'date', '.spec.versions[0].uploadedAt'],
+]);
