@@ -31,7 +31,7 @@ import {
 } from '../../../apps/server/src/volumes/pool/pool-files';
 import { PrimaryController, type SendRequest } from '../../../apps/server/src/volumes/primary.controller';
 import { StandbyService } from '../../../apps/server/src/volumes/standby.service';
-import { Ticker } from '../../../apps/server/src/volumes/ticker';
+import { VolumeEventCounter } from '../../../apps/server/src/volumes/event-counter';
 import { eventually } from '../../tools/eventually';
 import { describeWith } from '../../tools/requirements';
 
@@ -298,7 +298,7 @@ describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
       const second = new BtrfsDisk(join(disk.root, '../second'));
       mkdirSync(second.path(), { recursive: true });
       standby = { disk: second, copies: new VolumeCopies('b', {}, second, { now: () => time }) };
-      const [passes, stopping, loops] = [new Ticker(), new AbortController(), [] as Promise<void>[]];
+      const [passes, stopping, loops] = [new VolumeEventCounter(), new AbortController(), [] as Promise<void>[]];
       const unlimited = { limit: (chunks: unknown) => chunks };
       const primary = new PrimaryController(
         { passes, require: () => ({ disk, copies }) } as never,

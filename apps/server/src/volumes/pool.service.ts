@@ -7,7 +7,7 @@ import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
 import { BtrfsDisk } from './pool/btrfs-disk';
 import { checkWritable, openPool, poolPaths, readRecords } from './pool/pool-files';
-import { Ticker } from './ticker';
+import { VolumeEventCounter } from './event-counter';
 import { VolumeApi } from './volume-api';
 
 export interface OpenPool {
@@ -25,9 +25,9 @@ export class PoolService implements OnApplicationBootstrap {
   /** Why the pool is not open, or the last pass has failed. */
   error: string | undefined;
   /** Ticks after each pass. */
-  readonly passes = new Ticker();
+  readonly passes = new VolumeEventCounter();
   /** A tick starts a pass. */
-  readonly requests = new Ticker();
+  readonly requests = new VolumeEventCounter();
 
   constructor(
     private readonly local: LocalServer,

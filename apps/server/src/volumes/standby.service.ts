@@ -12,7 +12,7 @@ import { Housekeeper } from './housekeeper';
 import { PoolService } from './pool.service';
 import { BtrfsError, receiveSnapshot } from './pool/btrfs';
 import { type OfferList, type SendRequest } from './primary.controller';
-import { Ticker } from './ticker';
+import { VolumeEventCounter } from './event-counter';
 
 /** A server whose volumes this one follows. */
 interface Primary {
@@ -51,7 +51,7 @@ const INCREMENT_ATTEMPTS = 3;
 @Injectable()
 export class StandbyService implements OnApplicationBootstrap {
   /** Ticks after each pass, and whenever the result of `describe` may have changed. */
-  readonly changes = new Ticker();
+  readonly changes = new VolumeEventCounter();
   private readonly primaries = new Map<string, Primary>();
   private readonly failures = new Map<string, Failure>();
   /** Volumes with a transfer that runs or waits. */

@@ -1,7 +1,7 @@
 import { systemClock } from '#machinery';
 
 /** Counts events, so that a loop can wait for the next one without missing any. */
-export class Ticker {
+export class VolumeEventCounter {
   count = 0;
   private readonly waiting = new Set<() => void>();
 
