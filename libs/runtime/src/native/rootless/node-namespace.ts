@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdir, open, readdir, readlink, rename, rm, writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import path from 'node:path';
-import { type Clock, delay } from '#machinery';
+import { type Clock, pollUntil } from '#machinery';
 import { idMapArguments, type IdMaps, ignoreCodes, ownIds, readOptional, type User, withSubordinateIds } from '#host';
 import { isAlive, processRef, type ProcessRef, signalProcess } from '../processes';
 import { userNamespaceObstacles } from '../user-namespace';
@@ -66,14 +66,11 @@ export class NodeNamespace {
   static async end(directory: string, clock: Clock): Promise<void> {
     const known = await readRecord(directory);
     if (known === undefined) return;
-    const left = async (): Promise<ProcessRef[]> => [
-      ...(await processesIn(known.user)),
-      ...((await isAlive(known.sockets)) && known.sockets !== undefined ? [known.sockets] : []),
-    ];
-    for (let found = await left(); found.length > 0; found = await left()) {
-      for (const one of found) await signalProcess(one, 'SIGKILL');
-      await delay(clock, pollMs);
-    }
+    await pollUntil(clock, { timeoutMs: Infinity, intervalMs: pollMs }, async () => {
+      const left = await processesIn(known.user);
+      for (const one of [...left, known.sockets]) await signalProcess(one, 'SIGKILL');
+      return left.length === 0 && !(await isAlive(known.sockets));
+    });
     await rm(recordOf(directory));
   }
 
