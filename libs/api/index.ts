@@ -11,7 +11,6 @@ export type * from './src/generated/types';
 export {
   type Resource,
   type ResourceDefinition,
-  allVerbs,
   formatGroupVersion,
   parseGroupVersion,
   groupVersionPath,

@@ -1,11 +1,11 @@
 import {
   type ResourceDefinition,
   allResources,
-  allVerbs,
   openApiV2Document,
   openApiV3Document,
   openApiV3Index,
 } from '../../index';
+import { allVerbs } from '../resource';
 import { referencesIn } from './schema-objects';
 
 /** A document after it has been parsed by a client. */

@@ -1,4 +1,9 @@
-import { allVerbs, type CustomResourceDefinitionVersion, type Resource, type ResourceDefinition } from '#api';
+import {
+  type CustomResourceDefinitionVersion,
+  declareCustomResource,
+  type Resource,
+  type ResourceDefinition,
+} from '#api';
 import { isDns1035Label, isDns1123Subdomain, type ObjectMeta, type Stored as StoredObject } from '#machinery';
 import { checkOptions, DefinitionError } from '../definition-error';
 import { crdVersion, type VersionOptions, versionOptions } from './crd-version';
@@ -52,7 +57,6 @@ export interface ResourceNames<S extends Scope = Scope> {
 }
 
 const nameOptions = ['group', 'kind', 'plural', 'scope', 'shortNames', 'categories'];
-const statusSubresource = { name: 'status', verbs: ['get', 'patch', 'update'] } as const;
 
 /**
  * Defines a custom resource in the version that is stored. The schemas give its type and its CRD, with which the API server
@@ -109,21 +113,21 @@ export function existingResource<T>(names: ResourceNames): Resource<T> {
   if (typeof kind !== 'string' || !/^[A-Za-z][A-Za-z0-9]*$/.test(kind)) {
     throw new DefinitionError(`the kind "${kind}" must consist of letters and digits, such as Site`);
   }
-  const singular = kind.toLowerCase();
-  const plural = names.plural ?? pluralOf(singular);
+  const plural = names.plural ?? pluralOf(kind.toLowerCase());
   checkName(kind, 'group', group, isDns1123Subdomain);
   checkName(kind, 'version', version, isDns1035Label);
   for (const name of [plural, ...shortNames, ...categories]) checkName(kind, 'name', name, isDns1035Label);
   if (!['Namespaced', 'Cluster'].includes(scope)) {
     throw new DefinitionError(`${kind}: the scope must be Namespaced or Cluster, not ${scope}`);
   }
-  return {
-    ...{ group, version, kind, plural, singular, shortNames, categories },
-    listKind: `${kind}List`,
-    namespaced: scope === 'Namespaced',
-    verbs: allVerbs,
-    subresources: [{ ...statusSubresource, kind }],
-  };
+  const namespaced = scope === 'Namespaced';
+  return declareCustomResource(`${group}/${version}`, kind, {
+    plural,
+    shortNames,
+    categories,
+    namespaced,
+    hasStatus: true,
+  });
 }
 
 export function isCustomResource(resource: ResourceDefinition): resource is CustomResource {
