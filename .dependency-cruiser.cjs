@@ -80,9 +80,12 @@ module.exports = {
     },
     {
       name: 'pure-libs',
-      comment: 'The pure core does no I/O.',
+      comment: 'The pure core does no I/O. #diagnosis/check reads the files of manifests.',
       severity: 'error',
-      from: { path: '^libs/(diagnosis|machinery|pods|quota|raft|volumes)/', pathNot: '[.]spec[.]ts$' },
+      from: {
+        path: '^libs/(diagnosis|machinery|pods|quota|raft|volumes)/',
+        pathNot: '[.]spec[.]ts$|^libs/diagnosis/check/',
+      },
       to: {
         dependencyTypes: ['core'],
         path: '^(fs|net|tls|http|https|http2|dgram|child_process|worker_threads|cluster)(/|$)',

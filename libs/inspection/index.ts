@@ -1,1 +1,2 @@
 export { inspect, type OpenStream } from './src/inspect';
+export { inspectorFor } from './src/inspector';

@@ -1,9 +1,10 @@
+import { type Discovery } from '#client/discovery';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
 import { type ApiAccess } from './api-access';
 import { checkAnnotations } from './check-annotations';
 import { hasCondition, parseCondition } from './conditions';
-import { type Discovery, type Location } from './discovery';
 import { type ClusterInMemory } from './in-memory-cluster';
+import { locate, type Location } from './locate';
 import { isReference, readManifests } from './manifests';
 import { type ObjectRef } from './object-ref';
 import { type DeletionOptions, type NamespaceOptions, type WaitOptions } from './options';
@@ -33,7 +34,7 @@ export class Objects {
     const options = { fieldManager: FIELD_MANAGER, force: true };
     const applied: ObjectView[] = [];
     for (const object of objects) {
-      const { resource, key } = await this.discovery.locate(refTo(object), namespace);
+      const { resource, key } = await locate(this.discovery, refTo(object), namespace);
       applied.push(await this.parts.client.patch(resource, key, 'apply', object, options));
       if (resource.group === 'apiextensions.k8s.io') await this.untilServed(key.name);
     }
@@ -44,7 +45,7 @@ export class Objects {
   async delete(targets: unknown, { wait = true, ...options }: DeletionOptions): Promise<void> {
     const located: Location[] = [];
     for (const ref of await refsOf(targets))
-      located.push(await this.discovery.locate(ref, options.namespace ?? 'default'));
+      located.push(await locate(this.discovery, ref, options.namespace ?? 'default'));
     const deleted: { readonly ref: ObjectRef; readonly uid: string | undefined }[] = [];
     for (const { resource, key } of located.reverse()) {
       const object = await this.parts.client.get(resource, key);

@@ -1,10 +1,11 @@
 import { type Deployment, type Pod, resources } from '#api';
 import { collectionPath, withQuery } from '#client';
+import { type Discovery } from '#client/discovery';
 import { type DeepReadonly, keyOf, labelSelectorMatcher, objectKey } from '#machinery';
 import { type ApiAccess } from './api-access';
 import { type PodFailure } from './contract';
-import { type Discovery } from './discovery';
 import { type ClusterInMemory, comeToRest } from './in-memory-cluster';
+import { locate } from './locate';
 import { type ObjectRef } from './object-ref';
 import { type ContainerOptions, type LogOptions } from './options';
 
@@ -49,7 +50,7 @@ export class Pods {
   /** The pod itself, or a pod of a workload: the first by name that runs, or else the first. */
   private async find(ref: ObjectRef, namespace = 'default'): Promise<PodView> {
     const { client } = this.parts;
-    const { resource, key } = await this.discovery.locate(ref, namespace);
+    const { resource, key } = await locate(this.discovery, ref, namespace);
     const object = await client.get(resource, key);
     if (resource.group === '' && resource.plural === 'pods') return object;
     const selector = (object as DeepReadonly<Deployment>).spec?.selector;

@@ -1,5 +1,6 @@
 import { type CoreEvent, type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
+import { type Discovery } from '#client/discovery';
 import { causesOf, diagnose, formatCauses, refOf } from '#diagnosis';
 import { gather } from '#diagnosis/gather';
 import {
@@ -14,8 +15,8 @@ import {
 } from '#machinery';
 import { type Changes } from './changes';
 import { conditionLines, hasCondition, parseCondition } from './conditions';
-import { type Discovery } from './discovery';
 import { timerMs } from './duration';
+import { locate } from './locate';
 import { type ObjectRef } from './object-ref';
 
 type Predicate = (object: DeepReadonly<KubernetesObject>) => boolean | Promise<boolean>;
@@ -49,7 +50,7 @@ export async function waitFor(
 ): Promise<DeepReadonly<KubernetesObject> | undefined> {
   const deadline = performance.now() + timeoutMs;
   const isMet = judge(condition);
-  const { resource, key } = await discovery.locate(ref, namespace);
+  const { resource, key } = await locate(discovery, ref, namespace);
   for (;;) {
     const { revision } = changes;
     const object = await getOrNothing(client, resource, key);

@@ -1,14 +1,9 @@
 import { relative, sep } from 'node:path';
 import { version } from '#cluster';
 import { formatCauses, formatRef } from '#diagnosis';
+import { type CheckReport, type LocatedCause, type Location } from '#diagnosis/check';
 import { countOf } from '#machinery';
 import { terminalText } from '#terminal';
-import { type CheckResult, type LocatedCause } from './check-manifests';
-import { type Location } from './manifests';
-
-export interface CheckReport extends CheckResult {
-  readonly suppressed: readonly (LocatedCause & { readonly reason: string })[];
-}
 
 const levels = { critical: 'error', warning: 'warning' } as const;
 const at = ({ file, line }: Location): string => `${terminalText(file)}:${line}:`;

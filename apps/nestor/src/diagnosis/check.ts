@@ -1,10 +1,16 @@
+import {
+  checkManifests,
+  type CheckSettings,
+  readManifestSet,
+  type ReadOptions,
+  readSuppressions,
+  suppress,
+} from '#diagnosis/check';
 import { isDns1123Label, parseQuantity, QuantityError, UserError } from '#machinery';
 import { printJson, terminalText } from '#terminal';
-import { type CheckReport, githubLines, textLines, toSarif } from './check-formats';
-import { checkManifests, type CheckResult, type CheckSettings } from './check-manifests';
+import { startSimulatedCluster } from '../../../test-kit/commands';
+import { githubLines, textLines, toSarif } from './check-formats';
 import { exitByCauses } from './exit-code';
-import { readManifestSet, type ReadOptions } from './read-manifests';
-import { covers, readSuppressions, type Suppression } from './suppressions';
 
 interface CheckOptions extends CheckSettings, ReadOptions {
   readonly filename: readonly string[];
@@ -20,29 +26,15 @@ export function check(options: CheckOptions): Promise<void> {
     validate(options);
     const set = await readManifestSet(options.filename, options);
     const suppressions = readSuppressions(options.suppress ?? [], set.manifests, options.namespace);
-    const report = suppress(await checkManifests(set, options), suppressions);
+    const { report, unused } = suppress(await checkManifests(set, options, startSimulatedCluster), suppressions);
+    for (const { id, source, object = 'all objects' } of unused)
+      console.error(terminalText(`${source}: note: the suppression of ${id} for ${object} matches no finding.`));
     if (output === 'json' || output === 'sarif') printJson(output === 'json' ? report : toSarif(report));
     else
       for (const line of output === 'github' ? githubLines(report) : textLines(report, set.manifests.length))
         console.log(line);
     return report.causes.filter(({ severity }) => failOn === 'warning' || severity === failOn).length;
   });
-}
-
-function suppress(result: CheckResult, suppressions: readonly Suppression[]): CheckReport {
-  for (const { id, source, object = 'all objects' } of suppressions.filter(
-    (one) => !result.causes.some((cause) => covers(one, cause)),
-  ))
-    console.error(terminalText(`${source}: note: the suppression of ${id} for ${object} matches no finding.`));
-  const judged = result.causes.map((cause) => ({
-    cause,
-    reason: suppressions.find((one) => covers(one, cause))?.reason,
-  }));
-  return {
-    ...result,
-    causes: judged.flatMap(({ cause, reason }) => (reason === undefined ? cause : [])),
-    suppressed: judged.flatMap(({ cause, reason }) => (reason === undefined ? [] : { ...cause, reason })),
-  };
 }
 
 function validate({ namespace, nodeCpu, nodeMemory, existing = [] }: CheckOptions): void {

@@ -1,17 +1,13 @@
-import { text } from 'node:stream/consumers';
 import { type Command } from 'commander';
-import { createHttpClient, type ServerAccess, streamOptionsOf } from '#client';
-import { messageOfResponse, openWebSocket } from '#client/streams';
+import { createHttpClient } from '#client';
 import { type AdministratorOptions } from '#cluster';
 import { formatCauses, formatRef, type Unread } from '#diagnosis';
-import { type Inspector } from '#diagnosis/gather';
-import { inspect, type OpenStream } from '#inspection';
-import { countOf, genericServerResponse, groupBy, hasReason, systemClock, UserError } from '#machinery';
+import { Inquiry, objectNames, type Report } from '#diagnosis/why';
+import { inspectorFor } from '#inspection';
+import { countOf, groupBy, hasReason, systemClock, UserError } from '#machinery';
 import { alignColumns, type OutputOptions, printJson, terminalText } from '#terminal';
 import { callerAccess } from '../options/caller';
 import { exitByCauses } from './exit-code';
-import { Inquiry, type Report } from './inquiry';
-import { objectNames } from './targets';
 
 interface WhyOptions extends AdministratorOptions, OutputOptions {
   readonly namespace?: string;
@@ -58,18 +54,6 @@ export function why(words: readonly string[], options: WhyOptions, command: Comm
       await client.close();
     }
   });
-}
-
-function inspectorFor(access: ServerAccess): Inspector {
-  const open: OpenStream = async (path, protocol, signal) =>
-    openWebSocket(
-      access.server.replace(/\/$/, '') + path,
-      protocol,
-      { ...(await streamOptionsOf(access)), signal },
-      async (response) =>
-        response.statusCode === 403 ? genericServerResponse(403) : new Error(messageOfResponse(await text(response))),
-    );
-  return (request, timeoutMs) => inspect(open, request, timeoutMs);
 }
 
 function questionOf(words: readonly string[], { from, to }: WhyOptions): (inquiry: Inquiry) => Promise<Report> {

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
+import { type Discovery } from '#client/discovery';
 import { type Status } from '#machinery';
 import { checkInteger } from '../check-options';
-import { type Discovery } from '../discovery';
 import { type RequestInfo } from '../request-info';
 import { type Fault, type RequestFilter } from './types';
 

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
+import { type Discovery } from '#client/discovery';
 import { conflict, genericServerResponse } from '#machinery';
 import { type ApiAccess } from '../api-access';
 import { checkInteger, checkOptions } from '../check-options';
-import { type Discovery } from '../discovery';
 import { durationMs } from '../duration';
 import { type ClusterInMemory } from '../in-memory-cluster';
 import { type RequestInfo } from '../request-info';

@@ -22,7 +22,10 @@ export interface ChartOptions {
   readonly set?: readonly string[];
 }
 
-/** Renders a chart, and locates its objects in their templates. @param file Chart.yaml, or a packaged chart */
+/**
+ * Renders a chart, and locates its objects in their templates.
+ * @param file Chart.yaml, or a packaged chart
+ */
 export async function renderChart(
   file: string,
   { namespace, release = 'release-name', values = [], set = [], apiVersions = [] }: ChartOptions,

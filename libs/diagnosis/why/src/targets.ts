@@ -1,8 +1,8 @@
 import { formatGroupVersion, type Resource } from '#api';
 import { type ObjectClient } from '#client';
+import { Discovery } from '#client/discovery';
 import { type ObjectRef } from '#diagnosis';
 import { ApiError, errorMessage, type KubernetesObject, UserError } from '#machinery';
-import { Discovery } from '../../../test-kit/src/discovery';
 
 export interface Target {
   readonly resource: Resource<KubernetesObject>;

@@ -1,16 +1,18 @@
 import { type Cause, diagnose, finding, type ObjectRef, refKey, refOf, type Snapshot, toCause } from '#diagnosis';
 import { gather } from '#diagnosis/gather';
 import { isObject, type KubernetesObject } from '#machinery';
-import { startInMemory, stopInMemory } from '../../../test-kit/src/in-memory-cluster';
 import { judge, type TargetCluster, withProvenSeverity } from './assumptions';
 import { type Location, type Manifest, type ManifestSet } from './manifests';
-import { type Applied, Simulation } from './simulation';
+import { type Applied, type SimulatedCluster, Simulation } from './simulation';
 
 export interface CheckSettings extends TargetCluster {
   readonly namespace: string;
   readonly nodeCpu: string;
   readonly nodeMemory: string;
 }
+
+/** Starts a cluster whose node has this capacity. */
+export type StartCluster = (node: { readonly cpu: string; readonly memory: string }) => Promise<SimulatedCluster>;
 
 export type LocatedCause = Cause & Location;
 
@@ -25,12 +27,13 @@ export interface CheckResult {
 /** The cluster is idle when it is read, so the rules need not wait for a volume to be bound. */
 const patienceMs = 5000;
 
-/** Applies manifests to a cluster in this process, and diagnoses it. */
+/** Applies manifests to a new simulated cluster, diagnoses it, and stops it. */
 export async function checkManifests(
   { manifests, unparsed }: ManifestSet,
   settings: CheckSettings,
+  startCluster: StartCluster,
 ): Promise<CheckResult> {
-  const { applied, snapshot } = await simulate(manifests, settings);
+  const { applied, snapshot } = await simulate(manifests, settings, startCluster);
   const routes = applied.unchecked
     .filter(({ object }) => object.kind === 'HTTPRoute' && hasRouteShape(object))
     .map((manifest) => {
@@ -64,18 +67,18 @@ export async function checkManifests(
 async function simulate(
   manifests: readonly Manifest[],
   settings: CheckSettings,
+  startCluster: StartCluster,
 ): Promise<{ applied: Applied; snapshot: Snapshot }> {
-  const node = { NODE_CPU: settings.nodeCpu, NODE_MEMORY: settings.nodeMemory };
-  const cluster = await startInMemory({ nodes: 1, components: { 'node-agent': node } });
+  const cluster = await startCluster({ cpu: settings.nodeCpu, memory: settings.nodeMemory });
   try {
     const simulation = new Simulation(cluster, settings.namespace);
     await simulation.applyAll(manifests);
     return {
       applied: simulation.applied,
-      snapshot: await gather(cluster.client, { now: cluster.clock.now() + patienceMs }),
+      snapshot: await gather(cluster.client, { now: cluster.now() + patienceMs }),
     };
   } finally {
-    await stopInMemory(cluster);
+    await cluster.stop();
   }
 }
 

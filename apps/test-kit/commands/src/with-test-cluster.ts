@@ -1,5 +1,5 @@
 import { errorMessage, UserError } from '#machinery';
-import { Cluster } from '../../../test-kit/src/cluster';
+import { Cluster } from '../../src/cluster';
 
 export interface TestClusterOptions {
   readonly filename?: readonly string[];
@@ -7,7 +7,10 @@ export interface TestClusterOptions {
   readonly without?: readonly string[];
 }
 
-/** Calls `use` with a cluster in this process that has the manifests of the options. @throws UserError */
+/**
+ * Calls `use` with a cluster in this process that has the manifests of the options.
+ * @throws UserError
+ */
 export async function withTestCluster<T>(
   { filename = [], nodes, without }: TestClusterOptions,
   use: (cluster: Cluster) => Promise<T>,

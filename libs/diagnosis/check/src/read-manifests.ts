@@ -16,7 +16,10 @@ export interface ReadOptions extends ChartOptions {
   readonly render?: boolean;
 }
 
-/** Reads files, directories and standard input (`-`) as `kubectl apply -f` does, and renders charts and kustomizations. @throws UserError */
+/**
+ * Reads files, directories and standard input (`-`) as `kubectl apply -f` does, and renders charts and kustomizations.
+ * @throws UserError
+ */
 export async function readManifestSet(paths: readonly string[], options: ReadOptions): Promise<ManifestSet> {
   const sets = await readEach(paths, options).catch((error: unknown) => {
     throw error instanceof UserError
@@ -40,7 +43,8 @@ async function readEach(paths: readonly string[], options: ReadOptions): Promise
   if (options.apiVersions !== undefined && charts.length === 0) throw new UserError('--api-versions needs a chart');
   if ((options.values ?? options.set ?? options.release) !== undefined && charts.length !== 1)
     throw new UserError(`--values, --set and --release need one chart, and the paths have ${charts.length}`);
-  const [rendered, plain] = [new Map<string, ManifestSet>(), [] as ManifestSet[]];
+  const rendered = new Map<string, ManifestSet>();
+  const plain: ManifestSet[] = [];
   for (const file of files) {
     if (charts.includes(file)) rendered.set(file, await renderChart(file, options));
     else if (kustomizations.includes(file)) rendered.set(file, await renderKustomization(file));

@@ -2,6 +2,7 @@ import { type Deployment } from '#api';
 import { type Cause, english, formatRef, likelyName } from '#diagnosis';
 import { isObject, UserError } from '#machinery';
 import { terminalText } from '#terminal';
+import { type CheckResult, type LocatedCause } from './check-manifests';
 import { type Manifest } from './manifests';
 
 const annotationPrefix = 'suppress.nestor.dev/';
@@ -17,7 +18,15 @@ export interface Suppression {
   readonly source: string;
 }
 
-/** @param flags values of `--suppress` @throws UserError */
+export interface CheckReport extends CheckResult {
+  readonly suppressed: readonly (LocatedCause & { readonly reason: string })[];
+}
+
+/**
+ * Reads the suppressions of the command line and of the manifests' annotations.
+ * @param flags values of `--suppress`
+ * @throws UserError
+ */
 export function readSuppressions(
   flags: readonly string[],
   manifests: readonly Manifest[],
@@ -36,7 +45,23 @@ export function readSuppressions(
   return all;
 }
 
-export function covers({ id, object, namespace }: Suppression, cause: Cause): boolean {
+/** Moves the causes that a suppression covers to `suppressed`. The `unused` suppressions cover none. */
+export function suppress(
+  result: CheckResult,
+  suppressions: readonly Suppression[],
+): { report: CheckReport; unused: Suppression[] } {
+  const causes: LocatedCause[] = [];
+  const suppressed: CheckReport['suppressed'][number][] = [];
+  for (const cause of result.causes) {
+    const reason = suppressions.find((one) => covers(one, cause))?.reason;
+    if (reason === undefined) causes.push(cause);
+    else suppressed.push({ ...cause, reason });
+  }
+  const unused = suppressions.filter((one) => !result.causes.some((cause) => covers(one, cause)));
+  return { report: { ...result, causes, suppressed }, unused };
+}
+
+function covers({ id, object, namespace }: Suppression, cause: Cause): boolean {
   // The claims of a StatefulSet have no manifest of their own.
   const subjects = [cause.object, ...(cause.object.kind === 'PersistentVolumeClaim' ? cause.affected : [])];
   const isMeant = subjects.some(

@@ -1,5 +1,6 @@
 import { allResources, formatGroupVersion, parseGroupVersion, type Resource, resources } from '#api';
 import { collectionPath, type ObjectClient, withQuery } from '#client';
+import { Discovery } from '#client/discovery';
 import { type Field, likelyName, type ObjectRef, refOf } from '#diagnosis';
 import {
   ApiError,
@@ -10,9 +11,18 @@ import {
   jsonEquals,
   type KubernetesObject,
 } from '#machinery';
-import { Discovery } from '../../../test-kit/src/discovery';
-import { type ClusterInMemory } from '../../../test-kit/src/in-memory-cluster';
 import { type Manifest } from './manifests';
+
+/** An empty cluster with one node, whose pods only pretend to run. */
+export interface SimulatedCluster {
+  /** Has the rights of an administrator. */
+  readonly client: ObjectClient;
+  /** The cluster's time, in milliseconds since the epoch. */
+  now(): number;
+  /** Advances the cluster's clock, and resolves when the controllers have no work left. */
+  advance(ms: number): Promise<void>;
+  stop(): Promise<void>;
+}
 
 export interface Rejection {
   readonly manifest: Manifest;
@@ -55,16 +65,14 @@ const mostReplicas = { withQuota: 100, withoutQuota: 2 };
 /** Applies manifests in the order in which they depend on each other, so that their order in the files does not matter. */
 export class Simulation {
   readonly applied: Applied = { accepted: [], rejections: [], unchecked: [], withheld: [] };
-  private readonly client: ObjectClient;
   private readonly discovery: Discovery;
   private readonly namespaces = new Set<string>();
   private replicaLimit = mostReplicas.withoutQuota;
 
   constructor(
-    private readonly cluster: ClusterInMemory,
+    private readonly cluster: SimulatedCluster,
     private readonly defaultNamespace: string,
   ) {
-    this.client = cluster.client;
     this.discovery = new Discovery(cluster.client);
   }
 
@@ -76,13 +84,9 @@ export class Simulation {
       const due = manifests.filter((manifest) => stageOf(manifest) === stage);
       if (stage === 1) for (const { object } of manifests) await this.ensureNamespace(object);
       for (const manifest of due) await this.apply(manifest);
-      await this.settle();
+      await this.cluster.advance(settleMs);
       if (stage === 0) await this.untilCrdsServed();
     }
-  }
-
-  private settle(): Promise<void> {
-    return this.cluster.clock.advance(settleMs, () => this.cluster.quiescence.settle());
   }
 
   /** Gives up after some rounds, because a CRD whose names are taken is never served. */
@@ -93,7 +97,7 @@ export class Simulation {
       this.discovery.invalidate();
       const served = new Set((await this.discovery.all()).map(({ plural, group }) => `${plural}.${group}`));
       if (names.every((name) => served.has(name))) return;
-      await this.settle();
+      await this.cluster.advance(settleMs);
     }
   }
 
@@ -104,7 +108,7 @@ export class Simulation {
     this.namespaces.add(name);
     // An invalid name is reported with the objects that have it.
     await ignoring(
-      this.client.create(resources.namespaces, { metadata: { name } }),
+      this.cluster.client.create(resources.namespaces, { metadata: { name } }),
       'AlreadyExists',
       'Invalid',
       'BadRequest',
@@ -146,11 +150,7 @@ export class Simulation {
       ownerReferences: undefined,
     };
     const schemas = object.kind === 'CustomResourceDefinition' ? { spec: withoutDescriptions(spec) } : {};
-    return {
-      ...object,
-      metadata,
-      ...schemas,
-    };
+    return { ...object, metadata, ...schemas };
   }
 
   private async write(
@@ -162,14 +162,14 @@ export class Simulation {
     const { namespace = '', name = '' } = body.metadata ?? {};
     const query = { fieldValidation, dryRun: isDryRun ? 'All' : undefined };
     try {
-      return (await this.client.raw({
+      return (await this.cluster.client.raw({
         method: 'POST',
         path: withQuery(collectionPath(resource, namespace), query),
         body,
       })) as KubernetesObject;
     } catch (error) {
       if (!hasReason(error, 'AlreadyExists')) throw error;
-      return this.client.patch(resource, { namespace, name }, 'merge', body, { dryRun: isDryRun });
+      return this.cluster.client.patch(resource, { namespace, name }, 'merge', body, { dryRun: isDryRun });
     }
   }
 

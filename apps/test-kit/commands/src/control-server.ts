@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { type AddressInfo } from 'node:net';
 import { encodeJson, errorMessage, isObject, readAtMost } from '#machinery';
-import { checkOptions } from '../../../test-kit/src/check-options';
-import { type Cluster } from '../../../test-kit/src/cluster';
-import { type Snapshot } from '../../../test-kit/src/options';
-import { type ApiProxy, type Fault } from '../../../test-kit/src/proxy/types';
+import { checkOptions } from '../../src/check-options';
+import { type Cluster } from '../../src/cluster';
+import { type Snapshot } from '../../src/options';
+import { type ApiProxy, type Fault } from '../../src/proxy/types';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -43,8 +43,10 @@ export class ControlServer {
     stopNode: (fields) => this.cluster.stopNode(onlyText('node', fields)),
     startNode: (fields) => this.cluster.startNode(onlyText('node', fields)),
     proxy: async (options) => {
-      const [previous, next] = [this.currentProxy, await this.cluster.proxy(options)];
-      [this.currentProxy, this.faults.length] = [next, 0];
+      const previous = this.currentProxy;
+      const next = await this.cluster.proxy(options);
+      this.currentProxy = next;
+      this.faults.length = 0;
       await previous?.stop();
       return { kubeconfig: next.kubeconfig };
     },

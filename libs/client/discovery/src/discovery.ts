@@ -1,14 +1,8 @@
 import { formatGroupVersion, parseGroupVersion, type Resource } from '#api';
 import { type ObjectClient } from '#client';
-import { ApiError, type KubernetesObject, nearestName, type ObjectKey } from '#machinery';
-import { type ObjectRef } from './object-ref';
+import { ApiError, type KubernetesObject, nearestName } from '#machinery';
 
 type ServedResource = Resource<KubernetesObject>;
-
-export interface Location {
-  readonly resource: ServedResource;
-  readonly key: ObjectKey;
-}
 
 interface Catalog {
   readonly resources: readonly ServedResource[];
@@ -33,7 +27,10 @@ export class Discovery {
 
   constructor(private readonly client: ObjectClient) {}
 
-  /** Finds the resource of a kind. @param apiVersion default: the first group with this kind */
+  /**
+   * Finds the resource of a kind.
+   * @param apiVersion default: the first group with this kind
+   */
   ofKind(kind: string, apiVersion?: string): Promise<ServedResource> {
     return this.find(
       apiVersion === undefined ? kind : `${apiVersion} ${kind}`,
@@ -56,23 +53,10 @@ export class Discovery {
     );
   }
 
-  /** Finds the resource and the key of a reference. The object need not exist. */
-  async locate(ref: ObjectRef, defaultNamespace: string): Promise<Location> {
-    if (typeof ref !== 'string') {
-      const resource = await this.ofKind(ref.kind, ref.apiVersion);
-      const namespace = resource.namespaced ? (ref.namespace ?? defaultNamespace) : '';
-      return { resource, key: { namespace, name: ref.name } };
-    }
-    const [kind = '', name = '', ...more] = ref.split('/');
-    if (name === '' || more.length > 0)
-      throw new TypeError(`${JSON.stringify(ref)} is not a valid reference: use 'deployment/web'`);
-    const resource = await this.byName(kind);
-    return { resource, key: { namespace: resource.namespaced ? defaultNamespace : '', name } };
-  }
-
   /** The resources as of the first use since `invalidate`. */
   async all(): Promise<readonly ServedResource[]> {
-    return (this.cached ??= await this.load()).resources;
+    this.cached ??= await this.load();
+    return this.cached.resources;
   }
 
   invalidate(): void {
@@ -82,7 +66,8 @@ export class Discovery {
   private async find(what: string, isMeant: (resource: ServedResource) => boolean): Promise<ServedResource> {
     const cached = this.cached?.resources.find(isMeant);
     if (cached !== undefined) return cached;
-    const { resources, failures } = (this.cached = await this.load());
+    this.cached = await this.load();
+    const { resources, failures } = this.cached;
     const found = resources.find(isMeant);
     if (found !== undefined) return found;
     throw new Error([`the cluster has no resource ${what}`, ...failures, adviceFor(what, resources)].join('; '));
