@@ -12,7 +12,7 @@ export { imageLoginsOf, registryAccessOf } from './src/cluster/image-access';
 export { anyAddress, loopback } from './src/cluster/listen-address';
 export { OptionalComponents } from './src/cluster/optional-components';
 export { checkConfig, withSources } from './src/config/check-config';
-export { changesOf, ClusterConfig, labelOf, textsOf, withoutPasswords } from './src/config/cluster-config';
+export { changesOf, ClusterConfig, labelOf, textsOf } from './src/config/cluster-config';
 export { ConfigFile, decodeText } from './src/config/config-file';
 export { electionDefaults } from './src/config/election-defaults';
 export { virtualAddressTimingProblems } from './src/config/election-timings';

@@ -1,7 +1,6 @@
 // Each name is a whole operation, or what a command needs to print its result. A file is loaded when one of its names is first used.
 export { backupProblems } from './src/backup/backup-catalog';
 export { ClusterBackups } from './src/backup/cluster-backups';
-export { type DashboardState } from './src/dashboard/dashboard.controller';
 export { clusterStatus, type ClusterStatus } from './src/health/cluster-status';
 export { initPki } from './src/keys/init-pki';
 export { rotateCa } from './src/keys/rotate-ca';

@@ -197,3 +197,4 @@ export { inBatches } from './src/batches';
 export { LengthPrefixedReader } from './src/length-prefixed-reader';
 export { binarySearch } from './src/binary-search';
 export { differences, type FieldChange } from './src/difference';
+export { withoutPasswords } from './src/without-passwords';

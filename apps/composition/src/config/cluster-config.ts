@@ -1,4 +1,4 @@
-import { errorMessage, nearestName } from '#machinery';
+import { errorMessage, nearestName, withoutPasswords } from '#machinery';
 import { parsers, type Settings, SettingsError, settingsWith } from '#process';
 import { clusterOptions, keys, type Value, type Values } from './keys';
 
@@ -69,9 +69,4 @@ export function changesOf(before: Readonly<Record<string, string>>, values: Valu
       const source = values.get(path)?.source ?? 'default';
       return `${path}: ${before[path] ?? unset} → ${after[path] ?? unset} (${source})`;
     });
-}
-
-/** Hides the credentials in URLs and connection strings. */
-export function withoutPasswords(text: string): string {
-  return text.replace(/(?<=:\/\/)[^\s"]*@/g, '***@').replace(/(?<=password=)[^&\s"]+/gi, '***');
 }

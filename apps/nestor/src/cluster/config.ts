@@ -1,13 +1,7 @@
 import { ask, dataDirectory } from '#cluster';
+import { withoutPasswords } from '#machinery';
 import { alignColumns, terminalText } from '#terminal';
-import {
-  changesOf,
-  clusterSchema,
-  ineffectiveValues,
-  keys,
-  resolveConfig,
-  withoutPasswords,
-} from '../../../composition';
+import { changesOf, clusterSchema, ineffectiveValues, keys, resolveConfig } from '../../../composition';
 import { explainStartError } from '../../../local';
 import { type UpOptions } from './up';
 

@@ -1,52 +1,12 @@
-import { allResources, formatGroupVersion, type Resource } from '#api';
-import { type ObjectClient } from '#client';
-import { type AdministratorOptions, asAdministrator } from '#cluster';
 import {
-  type DeepReadonly,
-  formatKey,
-  groupBy,
-  hasReason,
-  ignoring,
-  keyOf,
-  type KubernetesObject,
-  UserError,
-} from '#machinery';
+  type ContainerRecommendation,
+  listRecommendations,
+  type Recommendation,
+  type ResourceList,
+} from '#client/recommendations';
+import { type AdministratorOptions, asAdministrator } from '#cluster';
+import { type DeepReadonly } from '#machinery';
 import { alignColumns } from '#terminal';
-
-interface ResourceList {
-  readonly cpu?: string;
-  readonly memory?: string;
-}
-
-interface ContainerRecommendation {
-  readonly containerName: string;
-  readonly requests: ResourceList;
-  readonly target: ResourceList;
-  /** Absent if the cluster runs an older version. */
-  readonly usage?: ResourceList;
-  readonly minAllowed?: ResourceList;
-}
-
-/** As the autoscaler serves it. */
-interface Recommendation extends KubernetesObject {
-  readonly targetRef: { readonly apiVersion: string; readonly kind: string; readonly name: string };
-  readonly observed: { readonly from: string; readonly to: string };
-  readonly containerRecommendations: readonly ContainerRecommendation[];
-}
-
-const recommendations: Resource<Recommendation> = {
-  group: 'advice.nestor.dev',
-  version: 'v1alpha1',
-  kind: 'Recommendation',
-  listKind: 'RecommendationList',
-  plural: 'recommendations',
-  singular: 'recommendation',
-  shortNames: [],
-  categories: [],
-  namespaced: true,
-  verbs: ['get', 'list'],
-  subresources: [],
-};
 
 const header = [
   ...['NAMESPACE', 'WORKLOAD', 'CONTAINER', 'CPU REQUEST', 'USED', 'RECOMMENDED'],
@@ -61,15 +21,7 @@ export async function advise(
   options: AdministratorOptions & { readonly namespace?: string; readonly output?: 'json' },
 ): Promise<void> {
   const { namespace, output } = options;
-  const items = await asAdministrator(options, async (client) => {
-    try {
-      const all = await client.list(recommendations, { namespace });
-      return await withoutDeleted(client, all.items, namespace);
-    } catch (error) {
-      if (hasReason(error, 'NotFound')) throw new UserError('the cluster does not run the autoscaler of Nestor');
-      throw error;
-    }
-  });
+  const items = await asAdministrator(options, (client) => listRecommendations(client, namespace));
   if (output === 'json') return console.log(JSON.stringify(items, undefined, 2));
   if (items.length === 0) {
     console.log('No usage has been measured yet. Pods have metrics half a minute after they start.');
@@ -96,29 +48,6 @@ export async function advise(
 function cellsOf({ requests, usage, target, minAllowed }: ContainerRecommendation, name: keyof ResourceList): string[] {
   const recommended = target[name] === minAllowed?.[name] ? `${target[name]} ${floorMark}` : target[name];
   return [requests[name] ?? '<none>', usage?.[name] ?? '<unknown>', recommended ?? ''];
-}
-
-/** The autoscaler remembers workloads for days after their last pod, because they may be scaled up or run again. */
-export async function withoutDeleted(
-  client: Pick<ObjectClient, 'list'>,
-  items: readonly DeepReadonly<Recommendation>[],
-  namespace: string | undefined,
-): Promise<DeepReadonly<Recommendation>[]> {
-  const deleted = new Set<DeepReadonly<Recommendation>>();
-  for (const [kind, ofKind] of groupBy(items, ({ targetRef }) => targetRef.kind)) {
-    const resource = allResources.find(
-      (each) => each.kind === kind && formatGroupVersion(each.group, each.version) === ofKind[0]?.targetRef.apiVersion,
-    );
-    // Other controllers, and kinds that the user may not list, count as existing.
-    const list = resource?.namespaced
-      ? await ignoring(client.list<KubernetesObject>(resource, { namespace }), 'Forbidden')
-      : undefined;
-    if (list === undefined) continue;
-    const existing = new Set(list.items.filter(({ metadata }) => metadata?.deletionTimestamp === undefined).map(keyOf));
-    for (const item of ofKind)
-      if (!existing.has(formatKey(item.metadata?.namespace ?? '', item.targetRef.name))) deleted.add(item);
-  }
-  return items.filter((item) => !deleted.has(item));
 }
 
 function command(item: DeepReadonly<Recommendation>): string {

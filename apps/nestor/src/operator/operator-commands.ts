@@ -11,7 +11,7 @@ export function addOperatorCommands(operator: Command): void {
       'after',
       '\nExample:\n  nestor operator new shop-operator && cd shop-operator && npm install && npm test',
     )
-    .action(lazyCommand(async () => (await import('./new-project.js')).newProject));
+    .action(lazyCommand(async () => (await import('./operator.js')).newProject));
   operator
     .command('manifests')
     .description("print an operator's CRDs, least RBAC rules, Deployment and webhook configurations")
@@ -24,7 +24,7 @@ export function addOperatorCommands(operator: Command): void {
       'after',
       '\nExample:\n  npm run build && nestor operator manifests --image shop:1 | kubectl apply -f -',
     )
-    .action(lazyCommand(async () => (await import('./print-manifests.js')).printManifests));
+    .action(lazyCommand(async () => (await import('./operator.js')).printManifests));
   operator
     .command('types')
     .description('print TypeScript types and resources for existing CRDs')
@@ -33,5 +33,5 @@ export function addOperatorCommands(operator: Command): void {
       'after',
       '\nExample:\n  kubectl get crd certificates.cert-manager.io -o yaml | nestor operator types - > src/certificate.ts',
     )
-    .action(lazyCommand(async () => (await import('./print-types.js')).printTypes));
+    .action(lazyCommand(async () => (await import('./operator.js')).printTypes));
 }

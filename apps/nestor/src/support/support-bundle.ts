@@ -1,37 +1,8 @@
-import { existsSync, readdirSync } from 'node:fs';
-import { open, rm } from 'node:fs/promises';
-import { resolve } from 'node:path';
-import { gzipSync } from 'node:zlib';
-import { serverDirectory } from '#cluster';
-import { endOfArchive, packFile } from '#images/tar';
-import { errorMessage, UserError } from '#machinery';
-import { collectBundle } from './collect';
+import { writeBundle } from '#support-bundle';
 
-/** Writes an archive for a bug report. The cluster need not run. */
+/** `nestor support-bundle` */
 export async function writeSupportBundle(options: { dataDir: string; output?: string }): Promise<void> {
-  const directory = serverDirectory(options.dataDir);
-  // Reading the directory reports a missing permission, which `existsSync` of a file in it would hide.
-  if (!existsSync(directory.root) || readdirSync(directory.root).length === 0)
-    throw new UserError(`there is no cluster in ${directory.root}; select one with --name or --data-dir`);
-  const name = `nestor-support-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}`;
-  const file = resolve(options.output ?? `${name}.tar.gz`);
-  const { files, problems } = await collectBundle(directory);
-  const entries = [...files].flatMap(([path, text]) => packFile(`${name}/${path}`, Buffer.from(text)));
-  await writeNewFile(file, gzipSync(Buffer.concat([...entries, endOfArchive]))).catch((error: unknown) => {
-    throw new UserError(`cannot write the bundle: ${errorMessage(error)}; choose another file with --output`);
-  });
+  const { file, problems } = await writeBundle(options.dataDir, options.output);
   for (const problem of problems) console.error(`Not collected: ${problem}`);
   console.log(`Wrote ${file}\nSecrets are removed, but names and addresses are not. Read it before you share it.`);
-}
-
-async function writeNewFile(file: string, bytes: Buffer): Promise<void> {
-  const handle = await open(file, 'wx', 0o600);
-  try {
-    await handle.writeFile(bytes);
-  } catch (error) {
-    await rm(file);
-    throw error;
-  } finally {
-    await handle.close();
-  }
 }

@@ -1,19 +1,11 @@
 import { Controller } from '@nestjs/common';
+import { type DashboardState } from '#dashboard-access';
 import { delay, systemClock, UserError } from '#machinery';
 import { CallerSignal, Operation } from '../api/operation';
 import { LocalServer } from '../machine/local-server';
 import { askServer, NoResponseError } from '../machine/supervisor-client';
 import { LogServiceHost } from '../processes/log-service-host';
 import { OptionalServices } from '../processes/optional-services';
-
-export interface DashboardState {
-  /** The address of the server that runs the dashboard. */
-  readonly server: string;
-  /** While this is false, the caller asks again. */
-  readonly isReady: boolean;
-  /** If it is set, the dashboard accepts browsers only at this URL. */
-  readonly publicUrl?: string;
-}
 
 /** Shorter than the timeout of `askServer`. */
 const WAIT_MS = 5_000;

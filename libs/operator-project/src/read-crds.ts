@@ -2,14 +2,16 @@ import { readFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 import { type CustomResourceDefinition } from '#api';
 import { errorMessage, isObject, type JsonValue, parseYamlDocuments, UserError } from '#machinery';
-import { typesOf } from './crd-types';
 
-/** `nestor operator types` */
-export async function printTypes(files: readonly string[]): Promise<void> {
+/**
+ * Reads the CRDs in files and in standard input (`-`).
+ * @throws UserError
+ */
+export async function readCrds(files: readonly string[]): Promise<CustomResourceDefinition[]> {
   const crds: CustomResourceDefinition[] = [];
   for (const file of files) crds.push(...(await readDocuments(file)).flatMap((document) => crdsIn(document, file)));
   if (crds.length === 0) throw new UserError(`there is no CustomResourceDefinition in ${files.join(', ')}`);
-  process.stdout.write(typesOf(crds));
+  return crds;
 }
 
 async function readDocuments(file: string): Promise<JsonValue[]> {

@@ -22,8 +22,11 @@ interface Manifest {
   readonly devDependencies: Record<string, string>;
 }
 
-/** `nestor operator new`: a copy of examples/operator under another name. */
-export async function newProject(path: string): Promise<void> {
+/**
+ * Copies examples/operator to a new directory, whose name becomes the name of the operator.
+ * @throws UserError
+ */
+export async function createProject(path: string): Promise<void> {
   const directory = resolve(path);
   const name = basename(directory);
   if (name.length > maxNameLength || isDns1035Label(name).length > 0) {
@@ -40,7 +43,6 @@ export async function newProject(path: string): Promise<void> {
     if (created !== undefined) await rm(directory, { recursive: true, force: true });
     throw new UserError(`cannot create ${path}: ${errorMessage(error)}`, { cause: error });
   }
-  console.log(`Created ${path}. Next:\n\n  cd ${path}\n  npm install\n  npm test`);
 }
 
 /** `npm run up` does not build the packages, so a checkout may lack them. */

@@ -1,7 +1,7 @@
 import { type Resource } from '#api';
 import { type ObjectClient } from '#client';
 import { forbidden } from '#machinery';
-import { withoutDeleted } from './advise';
+import { withoutDeleted } from './recommendations';
 
 const recommendation = (kind: string, name: string, namespace = 'shop', apiVersion = 'apps/v1') => ({
   metadata: { namespace },

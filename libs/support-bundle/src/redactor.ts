@@ -1,5 +1,4 @@
-import { appendTo } from '#machinery';
-import { withoutPasswords } from '../../../composition';
+import { appendTo, withoutPasswords } from '#machinery';
 
 const MASK = '***';
 /** Shorter values occur in any text. */

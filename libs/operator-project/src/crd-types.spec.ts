@@ -1,5 +1,5 @@
 import { type CustomResourceDefinition, type JSONSchemaProps } from '#api';
-import { typesOf } from './crd-types';
+import { generateTypes } from './crd-types';
 
 function crd(group: string, spec: JSONSchemaProps): CustomResourceDefinition {
   const schema = { openAPIV3Schema: { type: 'object', required: ['spec'], properties: { spec } } };
@@ -18,13 +18,13 @@ test.each<[JSONSchemaProps, string]>([
   [{ type: 'object', properties: { 'ca.crt': { type: 'boolean' } } }, '"ca.crt"?: boolean;'],
   [{ type: 'string', description: 'Matches */*.' }, '/** Matches *\\/*. */'],
 ])('writes the type of %j', (spec, expected) => {
-  expect(typesOf([crd('example.com', spec)])).toContain(expected);
+  expect(generateTypes([crd('example.com', spec)])).toContain(expected);
 });
 
 test('names the stored version as the kind, and skips versions that are not served', () => {
-  expect(typesOf([crd('example.com', {})]).match(/(?<=export const )\w+/g)).toEqual(['IssuerV1beta1', 'Issuer']);
+  expect(generateTypes([crd('example.com', {})]).match(/(?<=export const )\w+/g)).toEqual(['IssuerV1beta1', 'Issuer']);
 });
 
 test('refuses two kinds of one name', () => {
-  expect(() => typesOf([crd('a.example', {}), crd('b.example', {})])).toThrow('generate a file for each');
+  expect(() => generateTypes([crd('a.example', {}), crd('b.example', {})])).toThrow('generate a file for each');
 });

@@ -1,5 +1,5 @@
 import { type ObjectClient } from '#client';
-import { selectionOf, unmatchedName } from './log-selection';
+import { parseSearch, unmatchedName } from './log-selection';
 
 it.each([
   [['deploy/web', 'timeout'], {}, { workload: 'deployment/web', query: 'timeout' }],
@@ -9,7 +9,7 @@ it.each([
   [['api/orders'], {}, { query: 'api/orders' }],
   [['deploy/web'], { pod: 'a' }, { pod: 'a', query: 'deploy/web' }],
 ])('reads the words %j with the options %j', (words, options, expected) => {
-  expect(selectionOf(words, options)).toEqual(expected);
+  expect(parseSearch(words, options)).toEqual(expected);
 });
 
 it.each([

@@ -1,6 +1,5 @@
 import { resources } from '#api';
-import { KubeconfigError, type ObjectClient, readContext } from '#client';
-import { type AdministratorOptions } from '#cluster';
+import { type ObjectClient } from '#client';
 import { likelyName } from '#diagnosis';
 import { ignoring } from '#machinery';
 import { workloadOf } from '#pods';
@@ -31,22 +30,10 @@ function parseName(text: string): Names | undefined {
 }
 
 /** Separates a leading `deploy/web` from the query, and turns kubectl's names into the ones that the log service has. */
-export function selectionOf(words: readonly string[], { workload, pod }: Names): Names & { query: string } {
+export function parseSearch(words: readonly string[], { workload, pod }: Names): Names & { query: string } {
   const leading = workload === undefined && pod === undefined ? parseName(words[0] ?? '') : undefined;
   if (leading !== undefined) return { ...leading, query: words.slice(1).join(' ') };
   return { workload, pod: parseName(pod ?? '')?.pod ?? pod, ...parseName(workload ?? ''), query: words.join(' ') };
-}
-
-/** The namespace of the current context, if that context is for the cluster that the command uses. */
-export async function defaultNamespace(options: AdministratorOptions, server: string): Promise<string> {
-  try {
-    const context = await readContext({ kubeconfig: options.kubeconfig, context: options.context });
-    return (context.server === server ? context.namespace : undefined) ?? 'default';
-  } catch (error) {
-    // The cluster of a data directory needs no configuration of kubectl.
-    if (error instanceof KubeconfigError) return 'default';
-    throw error;
-  }
 }
 
 /** For a selection without stored lines: says which name matches no pod either. Undefined if its pods have just been silent. */

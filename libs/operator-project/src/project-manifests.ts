@@ -1,7 +1,6 @@
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { errorMessage, UserError } from '#machinery';
-import { formatYaml } from '#yaml-printer';
 
 /** The method that `@Operator` gives its class. So the project's own version of the framework writes the manifests. */
 const MANIFESTS = Symbol.for('nestor.operator.manifests');
@@ -10,12 +9,14 @@ interface OperatorClass {
   [MANIFESTS](options: object): object[];
 }
 
-/** `nestor operator manifests` */
-export function printManifests(module: string | undefined, options: object): void {
+/**
+ * Loads the operator of the project in the working directory, and returns the objects that install it.
+ * @param module the compiled file that exports the operator; default: `main` of package.json
+ * @throws UserError
+ */
+export function loadManifests(module: string | undefined, options: object): object[] {
   const operator = findOperator(module);
-  const objects = asUserError(() => operator[MANIFESTS](options));
-  const documents = objects.map((object) => formatYaml(object));
-  process.stdout.write(documents.join('---\n'));
+  return asUserError(() => operator[MANIFESTS](options));
 }
 
 function findOperator(module: string | undefined): OperatorClass {

@@ -6,9 +6,19 @@ import { pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { type ClusterAccess, streamOptionsOf } from '#client';
 import { messageOfResponse } from '#client/streams';
-import { errorMessage, UserError } from '#machinery';
+import { errorMessage, pollUntil, systemClock, UserError } from '#machinery';
 import { terminalText } from '#terminal';
-import type { DashboardState } from '../../../server';
+import { START_MS } from './local-dashboard';
+
+/** A server's response to a request to start the dashboard. */
+export interface DashboardState {
+  /** The address of the server that runs the dashboard. */
+  readonly server: string;
+  /** While this is false, the caller asks again. */
+  readonly isReady: boolean;
+  /** If it is set, the dashboard accepts browsers only at this URL. */
+  readonly publicUrl?: string;
+}
 
 const path = '/nestor/v1/dashboard';
 /** OIDC issuers know the dashboard at this port. */
@@ -19,23 +29,30 @@ const advice: Readonly<Record<number, string>> = {
   404: 'Only current versions of nestor server offer it; name the dashboard of another cluster with --server',
 };
 
-/** Starts the dashboard of a cluster of servers, unless it runs. @throws UserError */
-export async function startRemote(access: ClusterAccess, timeoutMs: number): Promise<DashboardState> {
-  for (const deadline = Date.now() + timeoutMs; ;) {
-    // The server holds the request for some seconds while the dashboard starts.
+/**
+ * Starts the dashboard of a cluster of servers, unless it runs.
+ * @throws UserError
+ */
+export async function startRemoteDashboard(access: ClusterAccess): Promise<DashboardState> {
+  let server = '';
+  // No pause is needed, because the server holds the request for some seconds while the dashboard starts.
+  const ready = await pollUntil(systemClock, { timeoutMs: START_MS, intervalMs: 0 }, async () => {
     const state = JSON.parse(await text(await askGateway(access))) as DashboardState;
-    if (state.isReady) return state;
-    if (Date.now() > deadline)
-      throw new UserError(
-        `the dashboard has not started within ${timeoutMs / 1000} s; run nestor status on ${state.server}`,
-      );
-  }
+    server = state.server;
+    return state.isReady && state;
+  });
+  if (ready !== undefined) return ready;
+  throw new UserError(`the dashboard has not started within ${START_MS / 1000} s; run nestor status on ${server}`);
 }
 
-/** Forwards a loopback port through the API to the dashboard on `server`, while `use` runs. The browser's TLS ends at the dashboard. */
+/**
+ * Forwards a loopback port through the API to the dashboard on `server`, while `use` runs. The browser's TLS ends at the dashboard.
+ * @param onProblem is told why a connection fails, unless the connection before it failed for the same reason
+ */
 export async function withTunnel(
   access: ClusterAccess,
   server: string,
+  onProblem: (problem: string) => void,
   use: (url: string) => Promise<void>,
 ): Promise<void> {
   const browsers = new Set<Socket>();
@@ -55,7 +72,7 @@ export async function withTunnel(
       pipeline(socket, browser, () => [socket, browser].forEach((end) => end.destroy()));
     } catch (error) {
       const problem = errorMessage(error);
-      if (problem !== lastProblem && !browser.destroyed) console.error(`nestor: ${problem}`);
+      if (problem !== lastProblem && !browser.destroyed) onProblem(problem);
       lastProblem = problem;
       browser.destroy();
     }
@@ -71,7 +88,10 @@ export async function withTunnel(
   }
 }
 
-/** Asks for the start of the dashboard, or for a tunnel, which is then the socket of the response. @throws UserError */
+/**
+ * Asks for the start of the dashboard, or for a tunnel, which is then the socket of the response.
+ * @throws UserError
+ */
 async function askGateway(
   access: ClusterAccess,
   tunnel?: { server: string; signal: AbortSignal },

@@ -16,7 +16,7 @@ const objectFields = ['apiVersion?: string;', 'kind?: string;', 'metadata?: oper
  * A TypeScript module with an interface and a resource for each served version. The stored version is named as the kind
  * (`Certificate`), and the others have their version as a suffix (`CertificateV1beta1`).
  */
-export function typesOf(crds: readonly CustomResourceDefinition[]): string {
+export function generateTypes(crds: readonly CustomResourceDefinition[]): string {
   const owners = new Map<string, string>();
   const declarations = crds.flatMap((crd) => {
     const served = crd.spec.versions.filter((version) => version.served);
@@ -24,7 +24,8 @@ export function typesOf(crds: readonly CustomResourceDefinition[]): string {
     return served.map((version) => {
       const suffix = version === main ? '' : version.name.replace(/^./, (first) => first.toUpperCase());
       const name = `${crd.spec.names.kind}${suffix}`.replace(/\W/g, '_');
-      const [owner, other] = [`${crd.spec.names.plural}.${crd.spec.group}`, owners.get(name)];
+      const owner = `${crd.spec.names.plural}.${crd.spec.group}`;
+      const other = owners.get(name);
       if (other !== undefined)
         throw new UserError(`${other} and ${owner} both have a ${name}: generate a file for each`);
       owners.set(name, owner);
