@@ -46,7 +46,7 @@ module.exports = {
       name: 'apps-by-their-index',
       severity: 'error',
       from: { path: '^apps/([^/]+)/' },
-      to: { path: '^apps/(server|local|composition)/src/', pathNot: '^apps/$1/' },
+      to: { path: '^apps/(server|local|composition|test-kit(/commands|))/src/', pathNot: '^apps/$1/' },
     },
     ...gatewayRules,
     {
