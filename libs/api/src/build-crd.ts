@@ -1,4 +1,3 @@
-import { type KubernetesObject } from '#machinery';
 import {
   type CustomResourceColumnDefinition,
   type CustomResourceDefinition,
@@ -19,7 +18,7 @@ interface CustomResourceOptions {
 }
 
 /** Describes a custom resource, for clients, informers and `buildCrd`. */
-export function declareCustomResource<T extends KubernetesObject>(
+export function declareCustomResource<T>(
   apiVersion: string,
   kind: string,
   options: CustomResourceOptions,
