@@ -1,28 +1,30 @@
 import { existsSync } from 'node:fs';
+import { type ClusterAccess, createKubeconfigClient, KubeconfigError, loadKubeconfig } from '#client';
 import {
-  type ClusterAccess,
-  createKubeconfigClient,
-  KubeconfigError,
-  loadKubeconfig,
-  type ObjectClient,
-} from '#client';
-import { dataDirectory, type DataDirectory } from '#cluster';
-import { projectNameOf } from '#compose';
-import { ApiError, errorMessage, hasReason, UserError } from '#machinery';
+  dataDirectory,
+  type DataDirectory,
+  hasNamespace,
+  isServerDirectory,
+  namespaceOf as userNamespaceOf,
+} from '#cluster';
+import { projectNameOf, type ProjectOptions, type Warn } from '#compose';
+import {
+  type Cluster,
+  type FoundProject,
+  type LocalCluster,
+  ProjectObjects,
+  type Reporter,
+  type Session,
+} from '#compose/engine';
+import { ApiError, errorMessage, hasReason, systemClock, UserError } from '#machinery';
+import { ChildExit } from '#terminal';
+import { terminalReporter } from '../image/terminal-reporter';
 import { type ComposeOptions, namespaceOf, projectOptionsOf, withProjectErrors } from './options';
-import { ProjectObjects } from './project-objects';
 
 export interface ClusterOptions extends ComposeOptions {
   readonly dataDir: string;
   readonly kubeconfig?: string;
   readonly context?: string;
-}
-
-export interface Cluster {
-  readonly client: ObjectClient;
-  readonly access: ClusterAccess;
-  /** Only for the cluster of `nestor up` on this machine. */
-  readonly directory?: DataDirectory;
 }
 
 /** Calls `use` with the cluster that the options select. Errors of the API become messages for the user. */
@@ -32,7 +34,7 @@ export async function withCluster<T>(options: ClusterOptions, use: (cluster: Clu
   });
   const client = createKubeconfigClient(access, { userAgent: 'nestor-compose' });
   try {
-    return await use({ client, access, directory });
+    return await use({ client, access, local: directory && localCluster(directory) });
   } catch (error) {
     if (directory !== undefined && hasReason(error, 'ServiceUnavailable'))
       throw new UserError(`the cluster at ${access.server} does not respond; start it: nestor up --detach`);
@@ -44,19 +46,59 @@ export async function withCluster<T>(options: ClusterOptions, use: (cluster: Clu
   }
 }
 
-/** For commands that need only the project's name. */
-export async function withRunningProject<T>(
+export function withSession<T>(
   options: ClusterOptions,
-  use: (objects: ProjectObjects, cluster: Cluster) => Promise<T>,
+  source: ProjectOptions,
+  { name, files }: FoundProject,
+  use: (session: Session) => Promise<T>,
 ): Promise<T> {
-  const name = await withProjectErrors(() => projectNameOf(projectOptionsOf(options, () => undefined)));
-  return withCluster(options, (cluster) =>
-    use(new ProjectObjects(cluster.client, name, namespaceOf(name, options)), cluster),
-  );
+  return withCluster(options, (cluster) => {
+    const objects = new ProjectObjects(cluster.client, systemClock, name, namespaceOf(name, options), files);
+    return use({ cluster, objects, source, reporter: reporterFor(source.warn) });
+  });
+}
+
+/** For commands that need only the project's name. */
+export function withRunningProject<T>(options: ClusterOptions, use: (session: Session) => Promise<T>): Promise<T> {
+  const source = projectOptionsOf(options, () => undefined);
+  return withProjectErrors(() => withSession(options, source, { name: projectNameOf(source) }, use));
+}
+
+export function reporterFor(warn: Warn): Reporter {
+  return { ...terminalReporter, warn, stdout: process.stdout, stderr: process.stderr };
+}
+
+export function localCluster(directory: DataDirectory): LocalCluster {
+  return {
+    isServer: isServerDirectory(directory.root),
+    openImages: async () => (await import('../../../local/images.js')).ClusterImages.open(directory, terminalReporter),
+    async pullImage(image) {
+      try {
+        if (hasNamespace(directory)) {
+          const { runCommandInNamespace } = await import('../../../local/index.js');
+          await runCommandInNamespace(directory, ['image', 'pull', '--data-dir', directory.root, '--', image]);
+        } else await (await import('../image/image.js')).pullImages([image], { dataDir: directory.root });
+        return true;
+      } catch (error) {
+        if (error instanceof UserError) console.error(`${image}: ${error.message}`);
+        else if (!(error instanceof ChildExit)) throw error;
+        return false;
+      }
+    },
+    async readListenAddress() {
+      if (![directory.containerFile, userNamespaceOf(directory)].some(existsSync)) return undefined;
+      const { loopback, resolveConfig } = await import('../../../composition/index.js');
+      return (await resolveConfig(directory, {}, {})).config.options.listenAddress ?? loopback;
+    },
+  };
 }
 
 /** The current context of `~/.kube/config` may be production, so it is never used unless the user says so. */
-async function selectCluster({ dataDir, kubeconfig, context }: ClusterOptions): Promise<Omit<Cluster, 'client'>> {
+async function selectCluster({
+  dataDir,
+  kubeconfig,
+  context,
+}: ClusterOptions): Promise<{ access: ClusterAccess; directory?: DataDirectory }> {
   const directory = dataDirectory(dataDir);
   const local = existsSync(directory.kubeconfig)
     ? await loadKubeconfig({ kubeconfig: directory.kubeconfig, isLocal: true })

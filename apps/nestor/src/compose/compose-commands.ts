@@ -109,7 +109,7 @@ function addUpAndDown(onCluster: (name: string) => Command): void {
     .addOption(stopTimeout())
     .option('--remove-orphans', "also remove the project's services that come from other files")
     .action(async (services: string[], _, command: Command) =>
-      (await import('./down.js')).down(optionsOf(command), services),
+      (await import('./lifecycle.js')).down(services, optionsOf(command)),
     );
 }
 
@@ -143,7 +143,7 @@ function addLifecycleCommands(onCluster: (name: string) => Command): void {
     .argument('<service...>')
     .option('--down-project', 'then remove the services of the project')
     .action(async (services: string[], _, command: Command) =>
-      (await import('./wait.js')).wait(services, optionsOf(command)),
+      (await import('./lifecycle.js')).wait(services, optionsOf(command)),
     );
 }
 
@@ -170,7 +170,7 @@ function addPsAndLogs(onCluster: (name: string) => Command): void {
     .option('--no-log-prefix', 'do not print the names of the replicas')
     .option('--no-color', 'no colours, which is the default')
     .action(async (services: string[], _, command: Command) =>
-      (await import('./logs.js')).logs(services, optionsOf(command)),
+      (await import('./exec.js')).logs(services, optionsOf(command)),
     );
 }
 
@@ -206,7 +206,7 @@ function addRun(run: Command): void {
     .option('-q, --quiet', 'print no progress')
     .addOption(new Option('--quiet-pull').hideHelp())
     .action(async (service: string, words: string[], _, command: Command) =>
-      (await import('./run.js')).run(service, words, optionsOf(command)),
+      (await import('./up.js')).run(service, words, optionsOf(command)),
     );
 }
 
@@ -219,14 +219,14 @@ function addFileCommands(onCluster: (name: string) => Command): void {
     .option('-a, --archive', 'keep the owners of the files that go to the service')
     .option('-L, --follow-link', 'follow the source if it is a symbolic link')
     .action(async (source: string, destination: string, _, command: Command) =>
-      (await import('./cp.js')).cp(source, destination, optionsOf(command)),
+      (await import('./exec.js')).cp(source, destination, optionsOf(command)),
     );
   onCluster('watch')
     .description('start the services, and sync, restart or rebuild them when files change')
     .argument('[service...]')
     .option('--no-up', 'do not build and start the services first')
     .action(async (services: string[], _, command: Command) =>
-      (await import('./watch.js')).watch(services, optionsOf(command)),
+      (await import('./up.js')).watch(services, optionsOf(command)),
     );
 }
 
@@ -259,7 +259,7 @@ function addQueries(onCluster: (name: string) => Command, config: Command): void
     .option('-q, --quiet', 'only check the files')
     .addOption(new Option('--format <format>', 'the format').choices(['yaml', 'json']).default('yaml'))
     .action(async (services: string[], _, command: Command) =>
-      (await import('./queries.js')).config(services, optionsOf(command)),
+      (await import('./convert.js')).config(services, optionsOf(command)),
     );
   for (const kind of ['services', 'volumes', 'networks', 'profiles', 'images'])
     config.option(`--${kind}`, `only the names of the ${kind}`);
@@ -269,7 +269,7 @@ function addQueries(onCluster: (name: string) => Command, config: Command): void
     .option('-q, --quiet', 'only their names')
     .option('--filter <name=pattern>', 'only those whose name matches', nameFilter)
     .addOption(new Option('--format <format>', 'the format').choices(['table', 'json']).default('table'))
-    .action(async (_, command: Command) => (await import('./queries.js')).ls(optionsOf(command)));
+    .action(async (_, command: Command) => (await import('./ps.js')).ls(optionsOf(command)));
   onCluster('port')
     .description('print the address at which a port of a service is published')
     .argument('<service>')
@@ -277,7 +277,7 @@ function addQueries(onCluster: (name: string) => Command, config: Command): void
     .option('--index <number>', 'the replica', integer(1, 100_000), 1)
     .addOption(new Option('--protocol <protocol>', 'the protocol').choices(['tcp', 'udp']).default('tcp'))
     .action(async (service: string, port: number, _, command: Command) =>
-      (await import('./queries.js')).port(service, port, optionsOf(command)),
+      (await import('./ps.js')).port(service, port, optionsOf(command)),
     );
 }
 

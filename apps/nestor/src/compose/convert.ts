@@ -1,9 +1,20 @@
+// The commands that only read the files: `convert` and `config`.
 import { writeFile } from 'node:fs/promises';
-import { convertProject, findUnreadableFiles, formatManifests, loadProject, manifestsOf } from '#compose';
+import {
+  convertProject,
+  exportProject,
+  findUnreadableFiles,
+  formatManifests,
+  imageOf,
+  loadProject,
+  manifestsOf,
+  type Project,
+} from '#compose';
 import { errorMessage, UserError } from '#machinery';
+import { formatYaml } from '#yaml-printer';
 import { type ComposeOptions, namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
 
-export interface ConvertOptions extends ComposeOptions {
+interface ConvertOptions extends ComposeOptions {
   readonly output?: string;
   readonly format: 'yaml' | 'json';
 }
@@ -22,8 +33,35 @@ export async function convert(named: readonly string[], options: ConvertOptions)
   await printOrSave(text, options.output);
 }
 
+const listings = {
+  services: ({ selected }: Project) => selected,
+  volumes: (project: Project) => Object.keys(exportProject(project)['volumes'] ?? {}),
+  networks: (project: Project) => Object.keys(exportProject(project)['networks'] ?? {}),
+  profiles: ({ services }: Project) =>
+    [...new Set(Object.values(services).flatMap(({ profiles = [] }) => profiles))].sort(),
+  images: (project: Project) =>
+    project.selected.map((name) => imageOf({ project, name, service: project.services[name] ?? {} })),
+};
+type Listing = keyof typeof listings;
+
+export async function config(
+  named: readonly string[],
+  options: ConvertOptions & Partial<Record<Listing | 'quiet', boolean>>,
+): Promise<void> {
+  const listing = (Object.keys(listings) as Listing[]).find((flag) => options[flag]);
+  const source = projectOptionsOf(options);
+  const project = await withProjectErrors(() => loadProject(source, named, { readsEnvFiles: listing === undefined }));
+  if (options.quiet === true) return;
+  if (listing !== undefined) return listings[listing](project).forEach((line) => console.log(line));
+  const file = exportProject(project);
+  await printOrSave(
+    options.format === 'json' ? `${JSON.stringify(file, undefined, 2)}\n` : formatYaml(file),
+    options.output,
+  );
+}
+
 /** The text may have secrets, so a new file is private. */
-export async function printOrSave(text: string, file?: string): Promise<void> {
+async function printOrSave(text: string, file?: string): Promise<void> {
   // Unlike a write to the stream, this ignores a reader that has gone.
   if (file === undefined) return console.log(text.slice(0, -1));
   await writeFile(file, text, { mode: 0o600 }).catch((error: unknown) => {

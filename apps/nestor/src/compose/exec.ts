@@ -1,75 +1,61 @@
-import { type Pod } from '#api';
+// The commands that connect this process's streams to containers: `exec`, `logs` and `cp`.
 import { type ServerAccess } from '#client';
 import { execInPod } from '#client/streams';
-import { type DeepReadonly, errorMessage, type Status, systemClock, UserError } from '#machinery';
-import { execUserPrefix } from '#pods';
+import * as engine from '#compose/engine';
+import { errorMessage, type Status, UserError } from '#machinery';
 import { ChildExit } from '#terminal';
 import { type ClusterOptions, withRunningProject } from './cluster';
-import { type LivePod, podStateOf } from './pod-state';
-import { type ProjectObjects } from './project-objects';
-import { checkServiceNames, replicaPods } from './replicas';
 
-export interface ExecOptions extends ClusterOptions {
+export interface TerminalOptions {
   /** False with `-T`. */
   readonly TTY: boolean;
   /** False with `--no-tty`. */
   readonly tty?: boolean;
-  readonly env?: readonly string[];
-  readonly workdir?: string;
-  readonly user?: string;
-  readonly index: number;
 }
 
 /** Runs a command in a replica of a service, and ends with its exit code. */
-export function exec(service: string, given: readonly string[], options: ExecOptions): Promise<void> {
-  return withRunningProject(options, async (objects, { access }) => {
-    const [pod] = await requireRunningPods(objects, service, options);
-    const exitCode = exitCodeOf(
-      await runAttached(access, pod, commandOf(given, options), { hasTerminal: usesTerminal(options) }),
+export function exec(
+  service: string,
+  words: readonly string[],
+  options: ClusterOptions & TerminalOptions & engine.ProcessOptions & { index: number },
+): Promise<void> {
+  return withRunningProject(options, async (session) => {
+    const [pod] = await engine.requireRunningPods(session, service, options.index);
+    const command = engine.commandOf(withoutSeparator(words), options, process.env);
+    exitWith(
+      engine.exitCodeOf(
+        await runAttached(session.cluster.access, pod, command, { hasTerminal: usesTerminal(options) }),
+      ),
     );
-    if (exitCode !== 0) throw new ChildExit(exitCode);
   });
 }
 
-export async function listRunningPods(objects: ProjectObjects, service: string): Promise<LivePod[]> {
-  const pods = (await replicaPods(objects, [service])).map(({ pod }) => pod);
-  return pods.filter((pod) => podStateOf(pod, systemClock.now()).state === 'running');
+export function logs(named: readonly string[], options: ClusterOptions & engine.LogsOptions): Promise<void> {
+  return withRunningProject(options, (session) => engine.copyLogs(session, named, options));
 }
 
-/** The running replica with this index, or all. @throws UserError if there is none */
-export async function requireRunningPods(
-  objects: ProjectObjects,
-  service: string,
-  options: ClusterOptions & { readonly index?: number },
-): Promise<[LivePod, ...LivePod[]]> {
-  const { index } = options;
-  const running = await listRunningPods(objects, service);
-  const [first, ...others] = index === undefined ? running : running.slice(index - 1, index);
-  if (first !== undefined) return [first, ...others];
-  await checkServiceNames(objects, [service], options);
-  const problem = running.length === 0 ? 'is not running' : `has no replica ${index}`;
-  throw new UserError(`the service ${service} ${problem}; see nestor compose ps --all`);
+export function cp(source: string, destination: string, options: ClusterOptions & engine.CopyOptions): Promise<void> {
+  const copy = engine.parseCopy(source, destination);
+  const stdin = source === '-' ? process.stdin : undefined;
+  return withRunningProject(options, (session) => engine.copyFiles(session, copy, { ...options, stdin }));
 }
 
-export function usesTerminal({ TTY, tty }: Pick<ExecOptions, 'TTY' | 'tty'>): boolean {
+export function exitWith(exitCode: number): void {
+  if (exitCode !== 0) throw new ChildExit(exitCode);
+}
+
+export function withoutSeparator(words: readonly string[]): readonly string[] {
+  return words[0] === '--' ? words.slice(1) : words;
+}
+
+export function usesTerminal({ TTY, tty }: TerminalOptions): boolean {
   return Boolean(TTY && tty !== false && process.stdin.isTTY && process.stdout.isTTY);
-}
-
-/** The API takes neither variables nor a directory, so the image's `env` and `sh` set them. */
-export function commandOf(given: readonly string[], { env = [], workdir, user }: Partial<ExecOptions>): string[] {
-  const variables = env.map((entry) => (entry.includes('=') ? entry : `${entry}=${process.env[entry] ?? ''}`));
-  return [
-    ...(user ? [`${execUserPrefix}${user}`] : []),
-    ...(workdir === undefined ? [] : ['sh', '-c', 'cd "$0" && exec "$@"', workdir]),
-    ...(variables.length === 0 ? [] : ['env', ...variables]),
-    ...(given[0] === '--' ? given.slice(1) : given),
-  ];
 }
 
 /** Runs the command with this process's streams. Without a command, attaches them to the container. */
 export async function runAttached(
   access: ServerAccess,
-  pod: DeepReadonly<Pod>,
+  pod: engine.LivePod,
   command: readonly string[] | undefined,
   { hasTerminal, signal }: { hasTerminal: boolean; signal?: AbortSignal },
 ): Promise<Status | undefined> {
@@ -98,13 +84,4 @@ export async function runAttached(
     if (hasTerminal) stdin.setRawMode(false);
     stdin.destroy();
   }
-}
-
-export function exitCodeOf(result: Status | undefined): number {
-  if (result === undefined) throw new UserError('the connection closed before the command had ended');
-  const { status, message, details } = result;
-  if (status === 'Success') return 0;
-  const code = details?.causes?.find(({ reason }) => String(reason) === 'ExitCode')?.message;
-  if (code === undefined) throw new UserError(`cannot run the command: ${message}`);
-  return Number(code);
 }

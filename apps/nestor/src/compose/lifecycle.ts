@@ -1,113 +1,38 @@
-// The commands that act on the services as they are in the cluster. As in Docker, they apply no changes of the files.
+// The commands that act on the services as they are in the cluster.
 import { createInterface } from 'node:readline';
-import { dependenciesOf, labelValue, type Project, type ServicePlan } from '#compose';
-import { UserError } from '#machinery';
-import { type Cluster, type ClusterOptions, withCluster } from './cluster';
-import { checkWholePods, readProject } from './down';
-import { Observer } from './observer';
-import { namespaceOf, warningPrinter, withProjectErrors } from './options';
-import { splitByService } from './pod-members';
-import { isWorkload, type LiveObject, ProjectObjects, serviceOf } from './project-objects';
-import { inStopOrder, removeWithAnonymousVolumes, selectRemovable, servicesIn } from './removal';
-import { checkServiceNames } from './replicas';
-import { dependsOnAnnotation } from './revisions';
-import { ServiceStarter } from './start-services';
-import { describeTarget } from './target';
-import { hasExited, listPods, signalRequest, startWorkload, type StopOptions, stopWorkload } from './workload-control';
+import * as engine from '#compose/engine';
+import { type ClusterOptions, withRunningProject, withSession } from './cluster';
+import { exitWith } from './exec';
+import { projectOptionsOf, withProjectErrors } from './options';
 
-type Named = readonly string[];
-
-interface Selection {
-  readonly objects: ProjectObjects;
-  readonly cluster: Cluster;
-  readonly project?: Project;
-  readonly owned: readonly LiveObject[];
-  /** The labels of the services that the command is meant for. */
-  readonly services: readonly string[];
+/** Makes a command of a function of the engine. */
+function command<Options>(act: (session: engine.Session, named: readonly string[], options: Options) => Promise<void>) {
+  return (named: readonly string[], options: ClusterOptions & Options & { volumes?: boolean }): Promise<void> =>
+    withProjectErrors(() => {
+      const source = projectOptionsOf(options);
+      const found = engine.findProject(source, options.volumes);
+      return withSession(options, source, found, (session) =>
+        act({ ...session, project: found.project }, named, options),
+      );
+    });
 }
 
-interface WaitOptions {
-  readonly wait?: boolean;
-  /** Seconds. */
-  readonly waitTimeout?: number;
-}
+export const down = command<engine.DownOptions>(engine.down);
+export const stop = command(engine.stop);
+export const start = command(engine.start);
+export const restart = command(engine.restart);
+export const kill = command(engine.kill);
+export const rm = command<{ force?: boolean }>((session, named, options) =>
+  engine.rm(session, named, { ...options, confirm: async () => options.force === true || isConfirmed() }),
+);
 
-export function stop(named: Named, options: ClusterOptions & StopOptions): Promise<void> {
-  return withSelection(named, options, async (selection) => {
-    checkWholePods(selection.owned, named);
-    await stopServices(selection, options);
-  });
-}
-
-export function start(named: Named, options: ClusterOptions & WaitOptions): Promise<void> {
-  return withSelection(named, options, async (selection) => {
-    const services = new Set(selection.services);
-    for (const service of services) for (const { name } of findDependencies(selection, service)) services.add(name);
-    if (!selection.owned.some(isWorkload))
-      throw new UserError(`${selection.objects.project} has no container to start; nestor compose up creates them`);
-    const blocked = findBlocked(selection, [...services]);
-    await startServices(
-      { ...selection, services: [...services].filter((one) => !blocked.has(one)) },
-      options,
-      () => true,
-    );
-    const [problem] = blocked.values();
-    if (problem !== undefined) throw new UserError(`${problem}; nestor compose up creates it`);
-  });
-}
-
-export function restart(named: Named, options: ClusterOptions & StopOptions & { deps: boolean }): Promise<void> {
-  return withSelection(named, options, async (selection) => {
-    const services = new Set(selection.services);
-    for (const service of options.deps ? services : [])
-      for (const other of selection.project?.selected.map(labelValue) ?? [])
-        if (findDependencies(selection, other).some((one) => one.restart && one.name === service)) services.add(other);
-    const all = { ...selection, services: [...services] };
-    await stopServices(all, options);
-    await startServices({ ...all, owned: await all.objects.owned() }, {}, (dependency) => dependency.restart);
-  });
-}
-
-export function kill(named: Named, options: ClusterOptions & { signal: string }): Promise<void> {
-  return withSelection(named, options, async (selection) => {
-    const { objects, cluster, services, owned } = selection;
-    const pods = await listRunningPods(selection);
-    if (pods.length === 0) return console.log('No container to kill');
-    if (cluster.directory === undefined)
-      warningPrinter()(undefined, 'only nodes with this version of Nestor send the signal');
-    if (options.signal === 'SIGKILL') {
-      checkWholePods(owned, named);
-      return stopServices(selection, { isKilled: true });
-    }
-    for (const pod of pods) {
-      const members = splitByService(pod).filter((member) => services.includes(serviceOf(member) ?? ''));
-      await objects.patch(pod, { metadata: { annotations: signalRequest(options.signal, members) } });
-      for (const member of members) console.log(`Service ${serviceOf(member)} gets ${options.signal}`);
-    }
-  });
-}
-
-export function rm(
-  named: Named,
-  options: ClusterOptions & { force?: boolean; stop?: boolean; volumes?: boolean },
+export async function wait(
+  named: readonly string[],
+  options: ClusterOptions & { downProject?: boolean },
 ): Promise<void> {
-  return withSelection(named, options, async (selection) => {
-    const { objects, owned } = selection;
-    checkWholePods(owned, named);
-    if (options.stop === true) await stopServices(selection, {});
-    const running = (await listRunningPods(selection)).map(serviceOf);
-    const stopped = selectWorkloads(selection).filter((workload) => !running.includes(serviceOf(workload)));
-    const services = stopped.flatMap(servicesIn);
-    if (services.length === 0) return console.log('No stopped containers');
-    console.log(`Going to remove ${services.join(', ')}`);
-    if (options.force !== true && !(await isConfirmed())) return;
-    if (options.volumes === true) await removeWithAnonymousVolumes(objects, owned, services);
-    await objects.remove(stopped);
-    await objects.remove(
-      selectRemovable({ objects, named: services, removesOrphans: false }, owned, ({ kind }) => kind === 'Pod'),
-    );
-    for (const service of services) console.log(`Service ${service} removed`);
-  });
+  const exitCode = await withRunningProject(options, (session) => engine.waitForExits(session, named));
+  if (options.downProject === true) await down([], options);
+  exitWith(exitCode);
 }
 
 async function isConfirmed(): Promise<boolean> {
@@ -116,111 +41,4 @@ async function isConfirmed(): Promise<boolean> {
   const answer = await lines[Symbol.asyncIterator]().next();
   lines.close();
   return answer.done !== true && /^y(es)?$/i.test(answer.value.trim());
-}
-
-async function withSelection(
-  named: Named,
-  options: ClusterOptions,
-  use: (selection: Selection) => Promise<void>,
-): Promise<void> {
-  const { name, files, project } = await withProjectErrors(() => readProject(options));
-  await withCluster(options, async (cluster) => {
-    const objects = new ProjectObjects(cluster.client, name, namespaceOf(name, options), files);
-    const owned = await objects.owned();
-    const started = owned
-      .filter((one) => isWorkload(one) && (files === undefined || objects.isFromTheseFiles(one)))
-      .flatMap(servicesIn);
-    await checkServiceNames(
-      objects,
-      named.filter((one) => !started.includes(labelValue(one))),
-      options,
-    );
-    const services = (named.length > 0 ? named : (project?.selected ?? started)).map(labelValue);
-    await use({ objects, cluster, project, owned, services });
-  });
-}
-
-/** The workloads of the services, with their port forwarders. */
-function selectWorkloads({ owned, services }: Selection): LiveObject[] {
-  return owned.filter(
-    (one) => isWorkload(one) && [serviceOf(one) ?? '', ...servicesIn(one)].some((name) => services.includes(name)),
-  );
-}
-
-async function listRunningPods(selection: Selection) {
-  const pods = await Promise.all(selectWorkloads(selection).map((workload) => listPods(selection.objects, workload)));
-  return pods.flat().filter((pod) => serviceOf(pod) !== undefined && !hasExited(pod));
-}
-
-/** With labels as names. Without the files, only the order is known. */
-function findDependencies({ project, owned }: Selection, service: string): ServicePlan['dependencies'] {
-  const defaults = { condition: 'service_started', required: true, restart: false } as const;
-  const declared = Object.entries(project?.services ?? {}).find(([name]) => labelValue(name) === service)?.[1];
-  if (declared !== undefined)
-    return Object.entries(dependenciesOf(declared)).map(([name, one]) => ({
-      ...defaults,
-      ...one,
-      name: labelValue(name),
-    }));
-  return owned
-    .filter((object) => serviceOf(object) === service)
-    .flatMap(({ metadata }) => metadata?.annotations?.[dependsOnAnnotation]?.split(',') ?? [])
-    .map((name) => ({ ...defaults, name: labelValue(name) }));
-}
-
-/** The services that would wait for the health or completion of a removed service, and their dependents, each with the reason. */
-function findBlocked(selection: Selection, services: readonly string[]): Map<string, string> {
-  const present = selection.owned.filter(isWorkload).flatMap(servicesIn);
-  const blocked = new Map<string, string>();
-  for (const service of services)
-    for (const { name, condition, required } of findDependencies(selection, service))
-      if (required && condition !== 'service_started' && !present.includes(name))
-        blocked.set(service, `${service} is missing dependency ${name}`);
-  for (const [service, problem] of blocked)
-    for (const other of services)
-      if (findDependencies(selection, other).some(({ name }) => name === service)) blocked.set(other, problem);
-  return blocked;
-}
-
-/** Stops dependents first. @throws UserError, before anything stops, if the data of a `VOLUME` would be lost */
-export async function stopServices(selection: Selection, options: StopOptions): Promise<void> {
-  const { objects, cluster } = selection;
-  const workloads = selectWorkloads(selection);
-  if (cluster.directory !== undefined && !(await describeTarget(cluster, objects.namespace)).isSimulated) {
-    const { findContainerData } = await import('./image-volumes.js');
-    for (const [service, paths] of await findContainerData(objects, cluster.directory))
-      if (workloads.flatMap(servicesIn).includes(service))
-        throw new UserError(
-          `${service} has the data of ${paths.join(', ')} in its container, and stopping would delete it; ` +
-            'save what you need with nestor compose exec; then down and up give it a new volume',
-        );
-  }
-  for (const group of inStopOrder(workloads)) {
-    await Promise.all(group.map((workload) => stopWorkload(objects, workload, options)));
-    for (const service of group.flatMap(servicesIn))
-      console.log(`Service ${service} ${options.isKilled ? 'killed' : 'stopped'}`);
-  }
-}
-
-async function startServices(
-  selection: Selection,
-  { wait, waitTimeout = 600 }: WaitOptions,
-  isAwaited: (dependency: ServicePlan['dependencies'][number]) => boolean,
-): Promise<void> {
-  const { objects, cluster } = selection;
-  const workloads = selectWorkloads(selection);
-  const services = workloads
-    .filter((workload) => servicesIn(workload).length > 0)
-    .map((workload) => {
-      const name = serviceOf(workload) ?? '';
-      const own = workloads.filter((one) => serviceOf(one) === name);
-      const startOwn = async () =>
-        (await Promise.all(own.map((one) => startWorkload(objects, one)))).includes(true) ? 'started' : 'unchanged';
-      return { name, workload, dependencies: findDependencies(selection, name).filter(isAwaited), start: startOwn };
-    });
-  const observer = new Observer(objects, cluster.directory !== undefined, waitTimeout * 1000);
-  await new ServiceStarter(services, objects, observer, {
-    warn: warningPrinter(),
-    goal: wait ? 'healthy' : 'started',
-  }).run();
 }

@@ -16,7 +16,7 @@ export interface ComposeOptions {
   readonly namespace?: string;
 }
 
-export function projectOptionsOf(options: ComposeOptions, warn: Warn): ProjectOptions {
+export function projectOptionsOf(options: ComposeOptions, warn: Warn = warningPrinter()): ProjectOptions {
   const { file: files, projectName, projectDirectory, envFile: envFiles, profile: profiles } = options;
   return { cwd: process.cwd(), env: process.env, files, projectName, projectDirectory, envFiles, profiles, warn };
 }
@@ -53,12 +53,17 @@ export async function withProjectErrors<T>(work: () => T | Promise<T>): Promise<
   try {
     return await work();
   } catch (error) {
-    if (!(error instanceof ComposeError)) throw error;
-    const distinct = [error, ...error.others].filter(
-      (one, index, all) => all.findIndex(({ message }) => message === one.message) === index,
-    );
-    throw new UserError(distinct.map(({ position, message }) => located(position, message)).join('\n'));
+    throw asUserError(error);
   }
+}
+
+/** Returns other errors than `ComposeError` as they are. */
+export function asUserError(error: unknown): unknown {
+  if (!(error instanceof ComposeError)) return error;
+  const distinct = [error, ...error.others].filter(
+    (one, index, all) => all.findIndex(({ message }) => message === one.message) === index,
+  );
+  return new UserError(distinct.map(({ position, message }) => located(position, message)).join('\n'));
 }
 
 function located(position: Position | undefined, message: string): string {

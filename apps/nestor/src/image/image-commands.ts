@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander';
 import { dataDirectory, hasNamespace } from '#cluster';
 import { dataDir, outputOption } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
-import { type BuildOptions } from './image-build';
+import { type BuildOptions } from './image';
 import { usesUploads } from './image-options';
 
 /** Flags that Docker, Podman and buildah have in common. */
@@ -111,7 +111,7 @@ function addBuildCommand(image: Command): void {
     .addOption(builderOption())
     .option('--no-restart', 'do not restart workloads')
     .addOption(dataDir())
-    .action(async (path: string, options: Omit<BuildOptions, 'builderFlags'>) => {
-      await (await import('./image-build.js')).buildImage(path, { ...options, builderFlags: given });
+    .action(async (path: string, options: BuildOptions) => {
+      await (await import('./image.js')).buildImage(path, given, options);
     });
 }

@@ -36,7 +36,10 @@ export interface SentImage {
 
 /** Together, long enough for another server to take over the cluster's address. */
 const RETRY_MS = [1_000, 2_000, 4_000, 8_000, 15_000];
-/** An upload needs three: for the configuration, the layers and the names. More follow if a server is lost with its blobs. */
+/**
+ * In each round the client asks to commit the image, and sends the blobs that the server lacks. An upload needs three rounds: one
+ * sends the configuration, one the layers, and the last stores the names. More follow if a server is lost with its blobs.
+ */
 const MAX_ROUNDS = 12;
 
 /**
@@ -82,10 +85,11 @@ async function sendImage({ tags: names, config, layers }: ArchivedImage, options
     if (layer !== undefined) sentLayers.add(digest);
     const before = sentBytes;
     const content = layer === undefined ? Readable.from([config]) : compress(layer.path);
-    return client.upload(
-      digest,
-      Readable.from(counted(content, (bytes) => options.onProgress((sentBytes = before + bytes)))),
-    );
+    const onBytes = (bytes: number): void => {
+      sentBytes = before + bytes;
+      options.onProgress(sentBytes);
+    };
+    return client.upload(digest, Readable.from(counted(content, onBytes)));
   };
   const pauses = [...RETRY_MS];
   for (let round = 0; round < MAX_ROUNDS; round++) {

@@ -1,0 +1,139 @@
+import { once, setMaxListeners } from 'node:events';
+import http, { type IncomingMessage } from 'node:http';
+import https from 'node:https';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { streamOptionsOf } from '#client';
+import { messageOfResponse, podUrl } from '#client/streams';
+import { streamLines } from '#host';
+import { delay, errorMessage, formatTime, UserError } from '#machinery';
+import { checkServiceNames, type ReplicaPod, replicaPods } from '../state/replicas';
+import { type Session } from '../state/session';
+
+export interface LogsOptions {
+  readonly follow?: boolean;
+  readonly tail?: number;
+  /** Milliseconds since the epoch. */
+  readonly since?: number;
+  readonly timestamps?: boolean;
+  readonly logPrefix: boolean;
+}
+
+const LAST_LINES_MS = 2000;
+const NEW_CONTAINERS_POLL_MS = 1000;
+
+/** Writes the logs of the services to the reporter's `stdout`. With `follow`, also of later containers, until that stream fails. */
+export async function copyLogs(session: Session, named: readonly string[], options: LogsOptions): Promise<void> {
+  const { objects, reporter } = session;
+  await checkServiceNames(session, named);
+  const listStarted = async (): Promise<ReplicaPod[]> => (await replicaPods(objects, named)).filter(containerIdOf);
+  let replicas = await listStarted();
+  const printer = new LogPrinter(session, options, replicas);
+  let { tail } = options;
+  let known = new Set<string | undefined>();
+  try {
+    if (options.follow !== true) for (const replica of replicas) await printer.print(replica, tail);
+    while (options.follow === true && !printer.isStopped) {
+      for (const replica of replicas.filter((one) => !known.has(containerIdOf(one))))
+        printer.print(replica, tail).catch((error) => reporter.sayProblem(errorMessage(error)));
+      known = new Set(replicas.map(containerIdOf));
+      // The log of a container that starts later is printed in full.
+      tail = undefined;
+      await delay(objects.clock, NEW_CONTAINERS_POLL_MS);
+      replicas = await listStarted();
+    }
+  } finally {
+    printer.stop();
+  }
+}
+
+/** Prints the logs of the services' present containers to their end, while `work` runs. `work` must end these containers. */
+export async function withLogs<T>(
+  session: Session,
+  named: readonly string[],
+  work: (endOfLog: (replica: ReplicaPod) => Promise<void>) => Promise<T>,
+): Promise<T> {
+  const replicas = (await replicaPods(session.objects, named)).filter(containerIdOf);
+  const printer = new LogPrinter(session, { follow: true, logPrefix: true }, replicas);
+  const printed = replicas.map((replica) =>
+    printer.print(replica, undefined).catch((error) => session.reporter.sayProblem(errorMessage(error))),
+  );
+  // The log of a restarted container has no end yet.
+  const endOfLog = (replica: ReplicaPod) =>
+    Promise.race([
+      printed[replicas.map(replicaName).indexOf(replicaName(replica))],
+      sleep(LAST_LINES_MS, undefined, { ref: false }),
+    ]);
+  try {
+    return (await Promise.all([work(endOfLog), Promise.all(printed)]))[0];
+  } finally {
+    printer.stop();
+  }
+}
+
+/** Of the container whose log the API serves. */
+function containerIdOf({ pod }: ReplicaPod): string | undefined {
+  const [status] = pod.status?.containerStatuses ?? [];
+  return status?.state?.waiting === undefined ? status?.containerID : status.lastState?.terminated?.containerID;
+}
+
+export class LogPrinter {
+  private readonly abort = new AbortController();
+  private readonly prefixWidth: number;
+
+  constructor(
+    private readonly session: Session,
+    private readonly options: LogsOptions,
+    replicas: readonly ReplicaPod[],
+  ) {
+    this.prefixWidth = Math.max(0, ...replicas.map((replica) => replicaName(replica).length));
+    // The reader has gone, as in `logs | head`.
+    session.reporter.stdout.on('error', () => this.stop());
+    setMaxListeners(0, this.abort.signal, session.reporter.stdout);
+  }
+
+  get isStopped(): boolean {
+    return this.abort.signal.aborted;
+  }
+
+  stop(): void {
+    this.abort.abort();
+  }
+
+  async print(replica: ReplicaPod, tail: number | undefined): Promise<void> {
+    const { signal } = this.abort;
+    const { access } = this.session.cluster;
+    const { stdout } = this.session.reporter;
+    const prefix = this.options.logPrefix ? `${replicaName(replica).padEnd(this.prefixWidth)}  | ` : '';
+    try {
+      const { get } = access.server.startsWith('https:') ? https : http;
+      const request = get(this.urlOf(replica, tail), { ...(await streamOptionsOf(access)), signal });
+      const [response] = (await once(request, 'response')) as [IncomingMessage];
+      if (response.statusCode !== 200) throw new Error(messageOfResponse(await text(response)));
+      for await (const line of streamLines(response))
+        if (!stdout.write(`${prefix}${line}\n`)) await once(stdout, 'drain', { signal });
+    } catch (error) {
+      if (!this.isStopped)
+        throw new UserError(`cannot read the log of ${replicaName(replica)}: ${errorMessage(error)}`);
+    }
+  }
+
+  private urlOf({ pod }: ReplicaPod, tail: number | undefined): URL {
+    const { follow: isFollowed, timestamps, since } = this.options;
+    const url = podUrl(this.session.cluster.access, pod, 'log');
+    const query = {
+      container: pod.spec?.containers[0]?.name,
+      follow: isFollowed,
+      timestamps,
+      tailLines: Number.isFinite(tail) ? tail : undefined,
+      sinceTime: since === undefined ? undefined : formatTime(since),
+    };
+    for (const [name, value] of Object.entries(query))
+      if (value !== undefined) url.searchParams.set(name, String(value));
+    return url;
+  }
+}
+
+function replicaName({ service, index }: ReplicaPod): string {
+  return `${service}-${index}`;
+}

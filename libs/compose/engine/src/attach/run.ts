@@ -1,0 +1,136 @@
+import { Readable } from 'node:stream';
+import { execInPod } from '#client/streams';
+import { type Project } from '#compose';
+import { delay, errorMessage, type Status, UserError } from '#machinery';
+import { hasExited, signalRequest } from '../control/workload-control';
+import { type Observer } from '../state/observer';
+import { type LivePod, podStateOf } from '../state/pod-state';
+import { type LiveObject } from '../state/project-objects';
+import { failureOf } from '../state/service-state';
+import { type Session } from '../state/session';
+import { startProject } from '../up/up';
+import { LogPrinter } from './logs';
+import { createOneOffPod, type RunOptions } from './one-off';
+import { INTERRUPTED } from './wait';
+
+const POLL_MS = { first: 20, longest: 500 };
+
+/** The user's side of a one-off container. */
+export interface RunTerminal {
+  /** Connects the user's streams to the container. Resolves like `execInPod`. */
+  attach(pod: LivePod, signal: AbortSignal): Promise<Status | undefined>;
+  /** Registers what to call with the user's signals, and returns a function that unregisters it. */
+  onSignal(forward: (signal: NodeJS.Signals) => void): () => void;
+}
+
+/**
+ * Starts the dependencies of a service, and runs a new container of it. With `detach`, the result has no exit code once the container runs.
+ * @param project the result of `withOneOff`
+ */
+export async function runOnce(
+  session: Session,
+  project: Project,
+  name: string,
+  options: RunOptions & { readonly waitTimeout: number },
+  terminal: RunTerminal,
+): Promise<{ podName: string; exitCode?: number }> {
+  const { services, observer } = await startProject(session, project, { ...options, named: [name], oneOff: name });
+  const service = services.find((one) => one.name === name);
+  if (service === undefined) throw new Error(`the plan of ${project.name} lacks the service ${name}`);
+  const pod = await createOneOffPod(service, session.objects, options.detach !== true);
+  const exitCode = await new OneOffRun(pod, session, observer, terminal).run(options);
+  return { podName: pod.metadata?.name ?? '', exitCode };
+}
+
+class OneOffRun {
+  private readonly abort = new AbortController();
+  private hasStarted = false;
+  private signals = 0;
+
+  constructor(
+    private readonly pod: LivePod & LiveObject,
+    private readonly session: Session,
+    private readonly observer: Observer,
+    private readonly terminal: RunTerminal,
+  ) {}
+
+  async run(options: RunOptions): Promise<number | undefined> {
+    const stopForwarding = this.terminal.onSignal((signal) => this.forward(signal));
+    try {
+      if (options.detach !== true) return await this.attach();
+      await this.waitForStart();
+      return undefined;
+    } catch (error) {
+      if (this.abort.signal.aborted) return INTERRUPTED;
+      throw error;
+    } finally {
+      stopForwarding();
+      const isRemoved = !this.hasStarted || this.abort.signal.aborted || (options.rm && options.detach !== true);
+      this.abort.abort();
+      if (isRemoved) await this.session.objects.delete([this.pod]);
+    }
+  }
+
+  /** A process with PID 1 may ignore the signal, so the third one removes the pod. */
+  private forward(signal: NodeJS.Signals): void {
+    this.signals += 1;
+    if (!this.hasStarted || this.signals === 3) return this.abort.abort();
+    this.session.objects
+      .patch(this.pod, { metadata: { annotations: signalRequest(signal, [this.pod]) } })
+      .catch((error: unknown) => this.session.reporter.sayProblem(`Cannot send ${signal}: ${errorMessage(error)}`));
+  }
+
+  private async attach(): Promise<number> {
+    // The node accepts the connection as soon as it knows the pod.
+    await this.waitFor(({ status }) => status?.startTime !== undefined);
+    const [result] = await Promise.all([this.terminal.attach(this.pod, this.abort.signal), this.waitForStart()]);
+    if (result === undefined) throw new UserError('the connection closed before the command had ended');
+    if (result.status !== 'Success') await this.followLog(result.message);
+    // The pod's phase follows only when its sandbox has stopped.
+    const ended = await this.waitFor((pod) => hasExited(pod) || podStateOf(pod, 0).exitCode !== undefined);
+    return podStateOf(ended, 0).exitCode ?? 1;
+  }
+
+  /** For kubelets and older nodes, which do not wait for the client. */
+  private async followLog(reason?: string): Promise<void> {
+    const { session, pod } = this;
+    this.session.reporter.sayProblem(`Warning: the command gets no input, and this is its log: ${reason}`);
+    const emptyInput = {
+      container: pod.spec?.containers[0]?.name ?? '',
+      stdin: Readable.from([]),
+      stderr: session.reporter.stderr,
+    };
+    const printer = new LogPrinter(session, { follow: true, logPrefix: false }, []);
+    this.abort.signal.addEventListener('abort', () => printer.stop());
+    await Promise.all([
+      execInPod(session.cluster.access, pod, { ...emptyInput, signal: this.abort.signal }),
+      printer.print({ service: 'run', index: 1, pod }, undefined),
+    ]);
+  }
+
+  private async waitForStart(): Promise<void> {
+    const { status } = await this.waitFor((pod) => podStateOf(pod, 0).state !== 'created');
+    const { running, terminated, waiting } = status?.containerStatuses?.[0]?.state ?? {};
+    if (!(running ?? terminated) || /StartError|ContainerCannotRun/.test(terminated?.reason ?? ''))
+      throw new UserError(
+        `the command cannot start: ${terminated?.message ?? waiting?.message ?? status?.message ?? 'a pre_start hook has failed'}`,
+      );
+    this.hasStarted = true;
+  }
+
+  private async waitFor(isReached: (pod: LivePod) => boolean): Promise<LivePod> {
+    const { uid, name } = this.pod.metadata ?? {};
+    let pauseMs = POLL_MS.first;
+    for (;;) {
+      const observation = await this.observer.observe();
+      const pod = observation.pods.find(({ metadata }) => metadata?.uid === uid);
+      if (pod === undefined) throw new UserError(`the pod ${name} was deleted`);
+      if (isReached(pod)) return pod;
+      const failure = this.hasStarted ? undefined : (failureOf(pod, observation) ?? this.observer.timeout);
+      if (failure !== undefined)
+        throw await this.observer.explain([{ object: this.pod, message: `${name} ${failure}` }]);
+      await delay(this.session.objects.clock, pauseMs, this.abort.signal);
+      pauseMs = Math.min(pauseMs * 1.1, POLL_MS.longest);
+    }
+  }
+}

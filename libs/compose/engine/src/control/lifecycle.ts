@@ -1,0 +1,199 @@
+// The commands that act on the services as they are in the cluster. As in Docker, they apply no changes of the files.
+import { dependenciesOf, labelValue, type ServicePlan } from '#compose';
+import { UserError } from '#machinery';
+import { findDataAtRisk } from '../state/container-data';
+import { Observer } from '../state/observer';
+import { splitByService } from '../state/pod-members';
+import { isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
+import { checkServiceNames } from '../state/replicas';
+import { dependsOnAnnotation } from '../state/revisions';
+import { type Session } from '../state/session';
+import { checkWholePods, inStopOrder, removeWithAnonymousVolumes, selectRemovable, servicesIn } from './removal';
+import { ServiceStarter } from './start-services';
+import { hasExited, listPods, signalRequest, startWorkload, type StopOptions, stopWorkload } from './workload-control';
+
+type Named = readonly string[];
+
+interface Selection extends Session {
+  readonly owned: readonly LiveObject[];
+  /** The labels of the services that the command is meant for. */
+  readonly services: readonly string[];
+}
+
+interface WaitOptions {
+  readonly wait?: boolean;
+  /** Seconds. */
+  readonly waitTimeout?: number;
+}
+
+export async function stop(session: Session, named: Named, options: StopOptions): Promise<void> {
+  const selection = await select(session, named);
+  checkWholePods(selection.owned, named);
+  await stopServices(selection, options);
+}
+
+export async function start(session: Session, named: Named, options: WaitOptions): Promise<void> {
+  const selection = await select(session, named);
+  const services = new Set(selection.services);
+  for (const service of services) for (const { name } of findDependencies(selection, service)) services.add(name);
+  if (!selection.owned.some(isWorkload))
+    throw new UserError(`${selection.objects.project} has no container to start; nestor compose up creates them`);
+  const blocked = findBlocked(selection, [...services]);
+  await startServices(
+    { ...selection, services: [...services].filter((one) => !blocked.has(one)) },
+    options,
+    () => true,
+  );
+  const [problem] = blocked.values();
+  if (problem !== undefined) throw new UserError(`${problem}; nestor compose up creates it`);
+}
+
+export async function restart(session: Session, named: Named, options: StopOptions & { deps: boolean }): Promise<void> {
+  const selection = await select(session, named);
+  const services = new Set(selection.services);
+  for (const service of options.deps ? services : [])
+    for (const other of selection.project?.selected.map(labelValue) ?? [])
+      if (findDependencies(selection, other).some((one) => one.restart && one.name === service)) services.add(other);
+  const all = { ...selection, services: [...services] };
+  await stopServices(all, options);
+  await startServices({ ...all, owned: await all.objects.owned() }, {}, (dependency) => dependency.restart);
+}
+
+export async function kill(session: Session, named: Named, options: { signal: string }): Promise<void> {
+  const selection = await select(session, named);
+  const { objects, cluster, services, owned } = selection;
+  const pods = await listRunningPods(selection);
+  if (pods.length === 0) return selection.reporter.say('No container to kill');
+  if (cluster.local === undefined)
+    session.reporter.warn(undefined, 'only nodes with this version of Nestor send the signal');
+  if (options.signal === 'SIGKILL') {
+    checkWholePods(owned, named);
+    return stopServices(selection, { isKilled: true });
+  }
+  for (const pod of pods) {
+    const members = splitByService(pod).filter((member) => services.includes(serviceOf(member) ?? ''));
+    await objects.patch(pod, { metadata: { annotations: signalRequest(options.signal, members) } });
+    for (const member of members) selection.reporter.say(`Service ${serviceOf(member)} gets ${options.signal}`);
+  }
+}
+
+export async function rm(
+  session: Session,
+  named: Named,
+  options: { stop?: boolean; volumes?: boolean; confirm: () => Promise<boolean> },
+): Promise<void> {
+  const selection = await select(session, named);
+  const { objects, owned } = selection;
+  checkWholePods(owned, named);
+  if (options.stop === true) await stopServices(selection, {});
+  const running = (await listRunningPods(selection)).map(serviceOf);
+  const stopped = selectWorkloads(selection).filter((workload) => !running.includes(serviceOf(workload)));
+  const services = stopped.flatMap(servicesIn);
+  if (services.length === 0) return selection.reporter.say('No stopped containers');
+  selection.reporter.say(`Going to remove ${services.join(', ')}`);
+  if (!(await options.confirm())) return;
+  if (options.volumes === true) await removeWithAnonymousVolumes(objects, owned, services);
+  await objects.remove(stopped);
+  await objects.remove(
+    selectRemovable({ objects, named: services, removesOrphans: false }, owned, ({ kind }) => kind === 'Pod'),
+  );
+  for (const service of services) selection.reporter.say(`Service ${service} removed`);
+}
+
+/** Without names, selects the services of the files, or else all that were started. */
+async function select(session: Session, named: Named): Promise<Selection> {
+  const { objects, project } = session;
+  const owned = await objects.owned();
+  const started = owned
+    .filter((one) => isWorkload(one) && (objects.files === undefined || objects.isFromTheseFiles(one)))
+    .flatMap(servicesIn);
+  await checkServiceNames(
+    session,
+    named.filter((one) => !started.includes(labelValue(one))),
+  );
+  const services = (named.length > 0 ? named : (project?.selected ?? started)).map(labelValue);
+  return { ...session, owned, services };
+}
+
+/** The workloads of the services, with their port forwarders. */
+function selectWorkloads({ owned, services }: Selection): LiveObject[] {
+  return owned.filter(
+    (one) => isWorkload(one) && [serviceOf(one) ?? '', ...servicesIn(one)].some((name) => services.includes(name)),
+  );
+}
+
+async function listRunningPods(selection: Selection) {
+  const pods = await Promise.all(selectWorkloads(selection).map((workload) => listPods(selection.objects, workload)));
+  return pods.flat().filter((pod) => serviceOf(pod) !== undefined && !hasExited(pod));
+}
+
+/** With labels as names. Without the files, only the order is known. */
+function findDependencies({ project, owned }: Selection, service: string): ServicePlan['dependencies'] {
+  const defaults = { condition: 'service_started', required: true, restart: false } as const;
+  const declared = Object.entries(project?.services ?? {}).find(([name]) => labelValue(name) === service)?.[1];
+  if (declared !== undefined)
+    return Object.entries(dependenciesOf(declared)).map(([name, one]) => ({
+      ...defaults,
+      ...one,
+      name: labelValue(name),
+    }));
+  return owned
+    .filter((object) => serviceOf(object) === service)
+    .flatMap(({ metadata }) => metadata?.annotations?.[dependsOnAnnotation]?.split(',') ?? [])
+    .map((name) => ({ ...defaults, name: labelValue(name) }));
+}
+
+/** The services that would wait for the health or completion of a removed service, and their dependents, each with the reason. */
+function findBlocked(selection: Selection, services: readonly string[]): Map<string, string> {
+  const present = selection.owned.filter(isWorkload).flatMap(servicesIn);
+  const blocked = new Map<string, string>();
+  for (const service of services)
+    for (const { name, condition, required } of findDependencies(selection, service))
+      if (required && condition !== 'service_started' && !present.includes(name))
+        blocked.set(service, `${service} is missing dependency ${name}`);
+  for (const [service, problem] of blocked)
+    for (const other of services)
+      if (findDependencies(selection, other).some(({ name }) => name === service)) blocked.set(other, problem);
+  return blocked;
+}
+
+/** Stops dependents first. Rejects with `UserError`, before anything stops, if the data of a `VOLUME` would be lost. */
+export async function stopServices(selection: Selection, options: StopOptions): Promise<void> {
+  const { objects } = selection;
+  const workloads = selectWorkloads(selection);
+  for (const [service, paths] of await findDataAtRisk(selection)) {
+    if (workloads.flatMap(servicesIn).includes(service))
+      throw new UserError(
+        `${service} has the data of ${paths.join(', ')} in its container, and stopping would delete it; ` +
+          'save what you need with nestor compose exec; then down and up give it a new volume',
+      );
+  }
+  for (const group of inStopOrder(workloads)) {
+    await Promise.all(group.map((workload) => stopWorkload(objects, workload, options)));
+    for (const service of group.flatMap(servicesIn))
+      selection.reporter.say(`Service ${service} ${options.isKilled ? 'killed' : 'stopped'}`);
+  }
+}
+
+async function startServices(
+  selection: Selection,
+  { wait, waitTimeout = 600 }: WaitOptions,
+  isAwaited: (dependency: ServicePlan['dependencies'][number]) => boolean,
+): Promise<void> {
+  const { objects } = selection;
+  const workloads = selectWorkloads(selection);
+  const services = workloads
+    .filter((workload) => servicesIn(workload).length > 0)
+    .map((workload) => {
+      const name = serviceOf(workload) ?? '';
+      const own = workloads.filter((one) => serviceOf(one) === name);
+      const startOwn = async () =>
+        (await Promise.all(own.map((one) => startWorkload(objects, one)))).includes(true) ? 'started' : 'unchanged';
+      return { name, workload, dependencies: findDependencies(selection, name).filter(isAwaited), start: startOwn };
+    });
+  const observer = new Observer(selection, waitTimeout * 1000);
+  await new ServiceStarter(services, objects, observer, {
+    warn: selection.reporter.warn,
+    goal: wait ? 'healthy' : 'started',
+  }).run();
+}

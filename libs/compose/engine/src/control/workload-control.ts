@@ -1,0 +1,157 @@
+// Stops and starts workloads. A stopped service keeps its ended pods, and with them its logs and exit codes, but holds no ports.
+import { randomUUID } from 'node:crypto';
+import { type Deployment, type Job, resources } from '#api';
+import { roleLabel } from '#compose';
+import { ignoring, isConditionTrue } from '#machinery';
+import { deadlineGraceAnnotation, isPodTerminal, signalAnnotation } from '#pods';
+import { splitByService } from '../state/pod-members';
+import { type LivePod, podStateOf } from '../state/pod-state';
+import { type LiveObject, type ProjectObjects, shownName } from '../state/project-objects';
+import { type LiveWorkload, selectPods } from '../state/service-state';
+
+/** On a stopped workload: the replicas that a Deployment had. In the node selector of a stopped DaemonSet, it matches no node. */
+const stoppedKey = 'compose.nestor.dev/stopped';
+
+export interface StopOptions {
+  /** Seconds until SIGKILL. Default: `stop_grace_period`. */
+  readonly timeout?: number;
+  readonly isKilled?: boolean;
+}
+
+export function isStopped({ metadata }: LiveObject): boolean {
+  return metadata?.annotations?.[stoppedKey] !== undefined;
+}
+
+export async function listPods(objects: ProjectObjects, workload: LiveWorkload): Promise<(LivePod & LiveObject)[]> {
+  return selectPods(workload, await objects.list(resources.pods)).map((pod) => ({ ...pod, kind: 'Pod' }));
+}
+
+/** Docker removes the newest containers, so clients keep the addresses that they know. A ReplicaSet compares ages only roughly. */
+export async function keepOldestPods(objects: ProjectObjects, workload: LiveWorkload, count: number): Promise<void> {
+  if (count >= ((workload.spec as Deployment['spec'])?.replicas ?? 0)) return;
+  const createdAt = ({ metadata }: LivePod): number => Date.parse(metadata?.creationTimestamp ?? '');
+  const pods = (await listPods(objects, workload)).filter(({ metadata }) => !metadata?.deletionTimestamp);
+  const annotations = { 'controller.kubernetes.io/pod-deletion-cost': '-1' };
+  for (const pod of pods.sort((a, b) => createdAt(a) - createdAt(b)).slice(count))
+    await ignoring(objects.patch(pod, { metadata: { annotations } }), 'NotFound');
+}
+
+export function hasExited(pod: LivePod): boolean {
+  // The time affects only the health.
+  return podStateOf(pod, 0).state === 'exited';
+}
+
+/** The annotation that makes a node send a signal to the containers of these pods, or of these members of one pod. */
+export function signalRequest(signal: string, members: readonly LivePod[]): Record<string, string> {
+  const names = members.map(({ spec }) => spec?.containers[0]?.name);
+  return { [signalAnnotation]: `${signal} ${names.join()} ${randomUUID()}` };
+}
+
+/** Resolves when no container of the workload runs. Each step can be repeated. */
+export async function stopWorkload(
+  objects: ProjectObjects,
+  workload: LiveWorkload,
+  options: StopOptions,
+): Promise<void> {
+  const { kind, spec } = workload;
+  const waitForEnd = () =>
+    objects.waitUntil(shownName(workload), 'stopped', async () =>
+      (await listPods(objects, workload)).every(isPodTerminal),
+    );
+  const annotations = { [stoppedKey]: String((spec as Deployment['spec'])?.replicas ?? '') };
+  if (!isStopped(workload)) await objects.patch(workload, { metadata: { annotations } });
+  const isForwarder = spec?.template.metadata?.labels?.[roleLabel] !== undefined;
+  if (kind !== 'DaemonSet' && !isForwarder) {
+    if (kind === 'Deployment') await detachPods(objects, workload);
+    await endPods(objects, workload, options);
+    // Suspending a Job deletes its active pods. The Job waits 10 s before it replaces one that has ended.
+    await waitForEnd();
+  }
+  await objects.patch(workload, { spec: idleSpecs[kind] });
+  await waitForEnd();
+}
+
+const idleSpecs: Record<string, object> = {
+  Deployment: { replicas: 0 },
+  Job: { suspend: true },
+  DaemonSet: { template: { spec: { nodeSelector: { [stoppedKey]: 'true' } } } },
+};
+
+/** A ReplicaSet would delete or replace the pods. So they pass to the Deployment, which creates no ReplicaSet while it is paused. */
+async function detachPods(objects: ProjectObjects, deployment: LiveWorkload): Promise<void> {
+  const { client, namespace } = objects;
+  const { name = '', uid } = deployment.metadata ?? {};
+  await objects.patch(deployment, { spec: { paused: true } });
+  await objects.waitUntil(shownName(deployment), 'paused', async () => {
+    const { metadata, status } = await client.get(resources.deployments, { namespace, name });
+    return status?.observedGeneration === metadata?.generation;
+  });
+  const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'Deployment', name, uid, blockOwnerDeletion: true }];
+  for (const pod of await listPods(objects, deployment)) await objects.patch(pod, { metadata: { ownerReferences } });
+  // The empty ones go first. Without its active ReplicaSet, even a paused Deployment would scale up one of an old revision.
+  for (const onlyEmpty of [true, false]) {
+    const listReplicaSets = async () =>
+      (await objects.list(resources.replicaSets))
+        .filter(({ metadata }) => metadata?.ownerReferences?.[0]?.uid === uid)
+        .filter(({ spec }) => !onlyEmpty || spec?.replicas === 0);
+    for (const { metadata } of await listReplicaSets()) {
+      const key = { namespace, name: metadata?.name ?? '' };
+      await ignoring(client.delete(resources.replicaSets, key, { propagationPolicy: 'Orphan' }), 'NotFound');
+    }
+    await objects.waitUntil(shownName(deployment), 'paused', async () => (await listReplicaSets()).length === 0);
+  }
+}
+
+async function endPods(
+  objects: ProjectObjects,
+  workload: LiveWorkload,
+  { timeout, isKilled }: StopOptions,
+): Promise<void> {
+  for (const pod of (await listPods(objects, workload)).filter((one) => !isPodTerminal(one))) {
+    const annotations = {
+      [deadlineGraceAnnotation]: String(Math.ceil(timeout ?? pod.spec?.terminationGracePeriodSeconds ?? 0)),
+      ...(isKilled === true && signalRequest('SIGKILL', splitByService(pod))),
+    };
+    // Only a node enforces a deadline.
+    if (pod.spec?.nodeName) await objects.patch(pod, { metadata: { annotations }, spec: { activeDeadlineSeconds: 1 } });
+    else if (workload.kind === 'Job') await objects.patch(workload, { spec: idleSpecs['Job'] });
+    else await objects.delete([pod]);
+  }
+}
+
+/** Starts the replicas that are stopped or have exited, with the settings that they had. Resolves with whether there were any. */
+export async function startWorkload(objects: ProjectObjects, workload: LiveWorkload): Promise<boolean> {
+  const pods = await listPods(objects, workload);
+  if (workload.kind === 'Job') {
+    const isFinished = ['Complete', 'Failed'].some((type) => isConditionTrue((workload as Job).status, type));
+    const hasEnded = isStopped(workload) || isFinished || (pods.length > 0 && pods.every(hasExited));
+    if (hasEnded) await repeatJob(objects, workload);
+    return hasEnded;
+  }
+  if (!isStopped(workload)) {
+    // A member of a shared pod that has completed is no reason to restart the others.
+    const hasFailed = (pod: LivePod) => hasExited(pod) && podStateOf(pod, objects.clock.now()).exitCode !== 0;
+    const exited = pods.filter((pod) => hasExited(pod) || splitByService(pod).some(hasFailed));
+    await objects.remove(exited);
+    return exited.length > 0;
+  }
+  await objects.remove(pods);
+  const spec =
+    workload.kind === 'Deployment'
+      ? { paused: null, replicas: Number(workload.metadata?.annotations?.[stoppedKey]) }
+      : { template: { spec: { nodeSelector: { [stoppedKey]: null } } } };
+  await objects.patch(workload, { metadata: { annotations: { [stoppedKey]: null } }, spec });
+  return true;
+}
+
+/** A Job runs only once, so a copy replaces it. */
+async function repeatJob(objects: ProjectObjects, job: LiveWorkload): Promise<void> {
+  const { metadata: { name, namespace, labels, annotations } = {}, spec } = structuredClone(job) as Job;
+  delete annotations?.[stoppedKey];
+  delete spec?.selector;
+  delete spec?.suspend;
+  for (const key of ['controller-uid', 'batch.kubernetes.io/controller-uid'])
+    delete spec?.template.metadata?.labels?.[key];
+  await objects.remove([job]);
+  await objects.client.create(resources.jobs, { metadata: { name, namespace, labels, annotations }, spec });
+}

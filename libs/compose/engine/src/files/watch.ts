@@ -1,0 +1,245 @@
+import { existsSync, realpathSync } from 'node:fs';
+import { dirname, posix, relative, sep } from 'node:path';
+import { execInPod } from '#client/streams';
+import { ComposeError, digestOf, positionOf, type Project, type Service, throwAll, type WatchRule } from '#compose';
+import { countOf, delay, pollUntil, UserError } from '#machinery';
+import { holdHostMutex } from '#process';
+import { commandOf, exitCodeOf } from '../attach/exec';
+import { type LivePod } from '../state/pod-state';
+import { listRunningPods } from '../state/replicas';
+import { type Session } from '../state/session';
+import { up, type UpSummary } from '../up/up';
+import { ContainerFiles } from './container-files';
+import { type Owner, packFiles } from './file-archive';
+import { isWithin, WatchedFiles } from './watched-files';
+
+/** An editor saves a file in several steps. */
+const SETTLE_MS = 50;
+/** How soon a new container gets the synced files, and a failed sync is repeated. */
+const CHECK_MS = 2000;
+const PATHS_PER_COMMAND = 20;
+
+interface WatchRequest {
+  /** The services that the user has named. */
+  readonly named: readonly string[];
+  /** The result of `selectWatched`. */
+  readonly watched: readonly string[];
+  readonly startsServices: boolean;
+  /** Seconds. */
+  readonly waitTimeout: number;
+  /** Called after the first start, and after each rebuild and restart. */
+  readonly onUp: (summary: UpSummary) => void;
+  /** The text for an error after which watching goes on. */
+  readonly describeError: (error: unknown) => string;
+}
+
+interface SyncedContainer {
+  readonly pod: LivePod;
+  readonly files: ContainerFiles;
+  /** As in Docker, synced files belong to the container's user. */
+  readonly user: Owner;
+  /** The paths that the container still lacks. */
+  readonly pending: Set<string>;
+}
+
+/** The selected services that have rules under `develop.watch`. Throws if there are none, or if a rule is invalid. */
+export function selectWatched(project: Project): string[] {
+  const names = project.selected.filter((name) => project.services[name]?.develop?.watch?.length);
+  if (names.length === 0) throw new UserError('none of the selected services has rules under develop.watch');
+  throwAll(names.flatMap((name) => [...checkRules(name, project.services[name] ?? {})]));
+  return names;
+}
+
+/** Starts the services, and applies the rules of `develop.watch` until the process is ended. The services then keep running. */
+export async function watch(session: Session, project: Project, request: WatchRequest): Promise<void> {
+  const { named, watched, waitTimeout } = request;
+  const lock = await holdHostMutex(
+    `compose-watch-${digestOf([session.cluster.access.server, session.objects.namespace, watched])}`,
+  );
+  if (lock === undefined) throw new UserError(`another nestor compose watch already runs for ${watched.join(', ')}`);
+  try {
+    // Watching starts first, so that no change during the build is lost.
+    const watchers = watched.map((name) => new ServiceWatcher(name, project, session, request));
+    if (request.startsServices)
+      request.onUp(await up(session, project, { named, waitTimeout, detach: true, build: true }));
+    session.reporter.say('Watch enabled');
+    await Promise.all(watchers.map((watcher) => watcher.run()));
+  } finally {
+    await lock.release();
+  }
+}
+
+function* checkRules(name: string, { develop, build }: Service): Generator<ComposeError> {
+  for (const rule of develop?.watch ?? []) {
+    const { action, target = '', path } = rule;
+    const error = (problem: string) => new ComposeError(positionOf(rule), `services.${name}.develop.watch: ${problem}`);
+    if (action === 'rebuild' && build === undefined) yield error('rebuild needs the key build in the service');
+    if (action.startsWith('sync') && target === '') yield error(`${action} needs the key target`);
+    if (action === 'sync+exec' && rule.exec === undefined) yield error('sync+exec needs the key exec');
+    if (!existsSync(dirname(path))) yield error(`${dirname(path)} does not exist`);
+  }
+}
+
+/** Applies the changes of one service, one batch at a time. */
+class ServiceWatcher {
+  private service: Service;
+  private readonly sources: WatchedFiles[];
+  /** By path in the container: the file on this machine, or undefined for a deleted one. */
+  private readonly synced = new Map<string, string | undefined>();
+  /** By container ID. */
+  private containers = new Map<string, SyncedContainer>();
+  /** The rules whose action has yet to follow their change. */
+  private readonly triggered = new Set<WatchedFiles>();
+  private hasEvents = false;
+  private lastProblem?: string;
+
+  constructor(
+    private readonly name: string,
+    private readonly project: Project,
+    private readonly session: Session,
+    private readonly request: WatchRequest,
+  ) {
+    this.service = project.services[name] ?? {};
+    const build = this.service.build && { context: project.directory, ...this.service.build };
+    const onEvent = (error?: Error): void => {
+      if (error) this.report(error);
+      else this.hasEvents = true;
+    };
+    this.sources = (this.service.develop?.watch ?? []).map((rule) => new WatchedFiles(rule, build, onEvent));
+    for (const source of this.sources) {
+      // The image's directories keep their owners.
+      const files = source.takeChanges().filter((path) => !source.isDirectory(path));
+      if (source.rule.initial_sync === true) this.queue(source, files);
+    }
+  }
+
+  async run(): Promise<never> {
+    const { clock } = this.session.objects;
+    for (;;) {
+      this.hasEvents = false;
+      await this.applyChanges().catch((error: unknown) => this.report(error));
+      await pollUntil(clock, { timeoutMs: CHECK_MS, intervalMs: SETTLE_MS }, () => this.hasEvents);
+      await delay(clock, SETTLE_MS);
+    }
+  }
+
+  private report(error: unknown): void {
+    const problem = this.request.describeError(error);
+    if (problem !== this.lastProblem)
+      this.session.reporter.sayProblem(`Service ${this.name} is not up to date: ${problem}`);
+    this.lastProblem = problem;
+  }
+
+  private async applyChanges(): Promise<void> {
+    let hasChanges = false;
+    for (const source of this.sources) {
+      const changes = source.takeChanges();
+      if (changes.length === 0) continue;
+      hasChanges = true;
+      this.lastProblem = undefined;
+      if (source.rule.action === 'sync+restart') this.keepAcrossRestart(source);
+      this.triggered.add(source);
+      this.queue(source, changes);
+    }
+    const rules = [...this.triggered].map(({ rule }) => rule);
+    const isRebuilt = rules.some(({ action }) => action === 'rebuild');
+    if (!isRebuilt) await this.sync();
+    this.triggered.clear();
+    // The change may repair a service that has crashed.
+    const isDown = hasChanges && !isRebuilt && this.containers.size === 0;
+    const isRestarted = rules.some(({ action }) => action.endsWith('restart'));
+    if (isRebuilt || isRestarted || isDown) await this.replace(isRebuilt, isRestarted);
+    for (const { action, exec } of rules) if (action === 'sync+exec' && exec !== undefined) await this.runHook(exec);
+  }
+
+  private queue(source: WatchedFiles, paths: readonly string[]): void {
+    const { rule } = source;
+    for (const path of rule.action.startsWith('sync') ? paths : []) {
+      const target = posix.resolve('/', rule.target ?? '', relative(rule.path, path).replaceAll(sep, '/'));
+      // The target directory keeps its owner and mode.
+      if (target === '/' || (path === rule.path && source.isDirectory(path))) continue;
+      const file = source.has(path) ? path : undefined;
+      this.synced.set(target, file === rule.path ? realpathSync(file) : file);
+      for (const { pending } of this.containers.values()) pending.add(target);
+    }
+  }
+
+  private mountTypeAt(path: string): string | undefined {
+    const mounts = (this.service.volumes ?? []).filter(({ target }) => isWithin(path, target, '/'));
+    return mounts.sort((a, b) => b.target.length - a.target.length)[0]?.type;
+  }
+
+  /** A restarted container starts from its image. So files that are neither in a volume nor in a build are mounted. */
+  private keepAcrossRestart(source: WatchedFiles): void {
+    const { path } = source.rule;
+    const target = posix.resolve('/', source.rule.target ?? '');
+    const { build, volumes = [] } = this.service;
+    const isBuilt = build && source.isDirectory(path) && isWithin(path, build.context ?? this.project.directory);
+    if (isBuilt || !source.has(path) || this.mountTypeAt(target) !== undefined) return;
+    this.service = { ...this.service, volumes: [...volumes, { type: 'bind', source: path, target, read_only: true }] };
+  }
+
+  private async replace(isRebuilt: boolean, forceRecreate: boolean): Promise<void> {
+    const { name, project, service } = this;
+    const hasOutdatedImage = [...this.synced.keys()].some((path) => this.mountTypeAt(path) === undefined);
+    const build = service.build !== undefined && (isRebuilt || hasOutdatedImage);
+    this.session.reporter.say(`${build ? 'Rebuilding' : 'Restarting'} service "${name}" after changes were detected`);
+    const current = { ...project, services: { ...project.services, [name]: service } };
+    const { waitTimeout, onUp } = this.request;
+    onUp(
+      await up(this.session, current, { named: [name], waitTimeout, detach: true, deps: false, build, forceRecreate }),
+    );
+    await this.sync();
+  }
+
+  private async open(pod: LivePod): Promise<SyncedContainer> {
+    const files = await ContainerFiles.open(this.session, pod);
+    const isSynced = this.sources.some(({ rule }) => rule.action.startsWith('sync'));
+    // An image that is only rebuilt need not have a shell.
+    const user = isSynced ? await files.readUser() : { uid: 0, gid: 0 };
+    return { pod, files, user, pending: new Set(this.synced.keys()) };
+  }
+
+  private async sync(): Promise<void> {
+    const current: typeof this.containers = new Map();
+    for (const pod of await listRunningPods(this.session.objects, this.name)) {
+      const id = pod.status?.containerStatuses?.[0]?.containerID ?? '';
+      current.set(id, this.containers.get(id) ?? (await this.open(pod)));
+    }
+    this.containers = current;
+    for (const { files, user, pending } of current.values()) {
+      // Writing to a bind mount would change the user's own files.
+      const paths = [...pending].filter((path) => this.mountTypeAt(path) !== 'bind').sort();
+      const holdsMount = (path: string) => this.service.volumes?.some(({ target }) => isWithin(target, path, '/'));
+      const gone = new Set(paths.filter((path) => this.synced.get(path) === undefined && !holdsMount(path)));
+      const roots = [...gone].filter((path) => !gone.has(posix.dirname(path)));
+      while (roots.length > 0) await files.run(['rm', '-rf', ...roots.splice(0, PATHS_PER_COMMAND)]);
+      const written = paths
+        .map((path) => [path.slice(1), this.synced.get(path) ?? ''] as const)
+        .filter(([, file]) => file !== '');
+      if (written.length > 0) await files.extract('/', packFiles(written, user));
+      if (paths.length > 0)
+        this.session.reporter.say(`Synced ${countOf(paths.length, 'change')} to service "${this.name}"`);
+      pending.clear();
+    }
+  }
+
+  private async runHook({
+    command: words,
+    user,
+    working_dir: workdir,
+    environment = {},
+  }: NonNullable<WatchRule['exec']>): Promise<void> {
+    const env = Object.entries(environment).map(([key, value]) => (value === null ? key : `${key}=${value}`));
+    const request = {
+      command: commandOf(words, { user, workdir, env }, this.session.source.env),
+      stdout: this.session.reporter.stdout,
+      stderr: this.session.reporter.stderr,
+    };
+    for (const { pod } of this.containers.values()) {
+      const container = pod.spec?.containers[0]?.name ?? '';
+      const exitCode = exitCodeOf(await execInPod(this.session.cluster.access, pod, { container, ...request }));
+      if (exitCode !== 0) throw new UserError(`${words[0]} exited with code ${exitCode}`);
+    }
+  }
+}

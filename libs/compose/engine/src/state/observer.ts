@@ -1,0 +1,81 @@
+import { resources } from '#api';
+import { type Progress } from '#images/build';
+import { formatDuration, UserError } from '#machinery';
+import { type LiveObject } from './project-objects';
+import { type Observation } from './service-state';
+import { type Session } from './session';
+
+export interface Failure {
+  readonly object: LiveObject;
+  /** `service db is unhealthy` */
+  readonly message: string;
+}
+
+/** Another cluster may have to attach disks or add nodes first. */
+const PATIENCE_MS = { local: 10_000, other: 180_000 };
+
+/** What `up` sees of the cluster while it waits, and what it shows the user. */
+export class Observer {
+  private readonly startedAt: number;
+  private readonly line: Progress;
+
+  constructor(
+    private readonly session: Session,
+    private readonly limitMs: number,
+  ) {
+    this.startedAt = session.objects.clock.monotonic();
+    this.line = session.reporter.startProgress();
+  }
+
+  async observe(): Promise<Observation> {
+    const { objects, cluster } = this.session;
+    const { client, clock, namespace } = objects;
+    const [pods, events] = await Promise.all([
+      objects.list(resources.pods),
+      client.list(resources.events, { namespace, fieldSelector: 'type=Warning' }),
+    ]);
+    return {
+      pods,
+      warnings: events.items,
+      now: clock.now(),
+      patienceMs: PATIENCE_MS[cluster.local ? 'local' : 'other'],
+    };
+  }
+
+  /** Undefined until `--wait-timeout` has passed. Then the error text, to be put after the name of a service. */
+  get timeout(): string | undefined {
+    const isOver = this.session.objects.clock.monotonic() - this.startedAt > this.limitMs;
+    return isOver ? `is not ready after ${formatDuration(this.limitMs)}; --wait-timeout allows more` : undefined;
+  }
+
+  showWaiting(what: readonly string[]): void {
+    this.line.show(() => `Waiting for ${what.join(', ')}`);
+  }
+
+  say(text: string): void {
+    this.line.end();
+    this.session.reporter.say(text);
+  }
+
+  endWaiting(): void {
+    this.line.end();
+  }
+
+  /** An error with the failures and their causes. */
+  async explain(failures: readonly Failure[]): Promise<UserError> {
+    const { client, clock, namespace } = this.session.objects;
+    this.line.end();
+    // Only a failure needs the rules of `nestor why`.
+    const [{ causesOf, diagnose, formatCauses }, { gather }] = await Promise.all([
+      import('#diagnosis'),
+      import('#diagnosis/gather'),
+    ]);
+    const all = diagnose(await gather(client, { namespaces: [namespace], now: clock.now() }));
+    const causes = failures.flatMap(({ object }) =>
+      causesOf(all, { kind: object.kind, namespace, name: object.metadata?.name ?? '' }),
+    );
+    const summary = failures.map(({ message }) => this.session.reporter.escape(message)).join('\n');
+    const next = 'What has started keeps running. See nestor compose ps --all, and nestor compose logs SERVICE.';
+    return new UserError([summary, formatCauses([...new Set(causes)]), next].filter(Boolean).join('\n\n'));
+  }
+}

@@ -1,0 +1,222 @@
+import { type PersistentVolumeClaim, type Resource, resources } from '#api';
+import { type ObjectClient } from '#client';
+import { digestOf, labelValue, type Manifest, objectId, projectLabel, serviceLabel, volumeAnnotation } from '#compose';
+import {
+  type Clock,
+  type DeepReadonly,
+  formatDuration,
+  ignoring,
+  type KubernetesObject,
+  pollUntil,
+  UserError,
+} from '#machinery';
+
+export type LiveObject = DeepReadonly<KubernetesObject> & { readonly kind: string };
+export type Change = 'created' | 'updated' | 'unchanged';
+
+/** On each object: the digest of what `up` wrote. Objects without it are not Nestor's to change or delete. */
+const digestAnnotation = 'compose.nestor.dev/digest';
+/** On each object: digests of the paths of the Compose files that `up` was given, with commas between them. */
+const originAnnotation = 'compose.nestor.dev/declared-in';
+const STATE_LIMIT_MS = 10 * 60_000;
+export const POLL_MS = 200;
+
+const workloadResources = [resources.deployments, resources.daemonSets, resources.jobs];
+const allResources = [
+  ...workloadResources,
+  resources.ingresses,
+  resources.services,
+  resources.networkPolicies,
+  resources.configMaps,
+  resources.secrets,
+  resources.persistentVolumeClaims,
+  resources.pods,
+] as readonly Resource<KubernetesObject>[];
+
+export function isWorkload({ kind }: { readonly kind: string }): boolean {
+  return workloadResources.some((resource) => resource.kind === kind);
+}
+
+export function isClaim({ kind }: { readonly kind: string }): boolean {
+  return kind === 'PersistentVolumeClaim';
+}
+
+export function serviceOf({ metadata }: DeepReadonly<KubernetesObject>): string | undefined {
+  return metadata?.labels?.[serviceLabel];
+}
+
+/** The names of the claims among the objects, each with its volume: the name in Docker, or `SERVICE:PATH` for an anonymous one. */
+export function volumesByClaim(objects: readonly LiveObject[]): Map<string, string> {
+  return new Map(
+    objects
+      .filter(isClaim)
+      .map(({ metadata }) => [metadata?.name ?? '', metadata?.annotations?.[volumeAnnotation] ?? '']),
+  );
+}
+
+/** `deployment/web` */
+export function shownName(object: LiveObject): string {
+  return `${object.kind.toLowerCase()}/${object.metadata?.name}`;
+}
+
+function resourceOf({ kind }: { readonly kind: string }): Resource<KubernetesObject> {
+  const resource = allResources.find((candidate) => candidate.kind === kind);
+  if (resource === undefined) throw new Error(`a project has no objects of the kind ${kind}`);
+  return resource;
+}
+
+/** The objects of one project in a cluster. */
+export class ProjectObjects {
+  private readonly origin: readonly string[];
+
+  constructor(
+    readonly client: ObjectClient,
+    readonly clock: Clock,
+    readonly project: string,
+    readonly namespace: string,
+    /** Undefined if the command is meant for the whole project. */
+    readonly files?: readonly string[],
+  ) {
+    this.origin = (files ?? []).map((file) => (file === '-' ? file : digestOf(file)));
+  }
+
+  /** Whether an `up` with only files of this command has declared the object. Standard input may be another file each time. */
+  isFromTheseFiles({ metadata }: LiveObject): boolean {
+    const origin = metadata?.annotations?.[originAnnotation]?.split(',');
+    return origin?.every((file) => file !== '-' && this.origin.includes(file)) === true;
+  }
+
+  /** The objects of a kind that have the project's label. */
+  async list<T extends KubernetesObject>(resource: Resource<T>): Promise<readonly DeepReadonly<T>[]> {
+    const labelSelector = `${projectLabel}=${labelValue(this.project)}`;
+    return (await this.client.list(resource, { namespace: this.namespace, labelSelector })).items;
+  }
+
+  /** What `up` has created. */
+  async owned(): Promise<LiveObject[]> {
+    const lists = allResources.map(async (resource) =>
+      (await this.list(resource)).map((object) => ({ ...object, kind: resource.kind })),
+    );
+    return (await Promise.all(lists)).flat().filter((object) => this.owns(object));
+  }
+
+  async find(kind: string, name = ''): Promise<LiveObject | undefined> {
+    const object = await ignoring(
+      this.client.get(resourceOf({ kind }), { namespace: this.namespace, name }),
+      'NotFound',
+    );
+    return object && { ...object, kind };
+  }
+
+  /** Fails if `apply` would, and changes nothing. */
+  async check(manifest: Manifest): Promise<void> {
+    const live = await this.findOwn(manifest);
+    if (live === undefined) await this.client.create(resourceOf(manifest), manifest, { dryRun: true });
+    else if (isClaim(manifest)) checkSameVolume(live, manifest);
+    else if (isCurrent(live, manifest)) return;
+    else if (manifest.kind !== 'Job') await this.client.update(resourceOf(manifest), manifest, { dryRun: true });
+    else await ignoring(this.client.create(resourceOf(manifest), manifest, { dryRun: true }), 'AlreadyExists');
+  }
+
+  /**
+   * Creates or replaces an object, unless it is as `up` has last written it. Claims are never replaced. Server-side apply is of no use
+   * here, because it refuses a port that is published twice.
+   * @param forced what to write even if nothing has changed. Later calls still compare with `manifest`
+   */
+  async apply(manifest: Manifest, forced?: Manifest): Promise<Change> {
+    const resource = resourceOf(manifest);
+    const live = await this.findOwn(manifest);
+    const origin = { [originAnnotation]: this.origin.join() };
+    if (live !== undefined && (isClaim(live) || (forced === undefined && isCurrent(live, manifest)))) {
+      const key = { namespace: this.namespace, name: manifest.metadata.name };
+      if (!this.isFromTheseFiles(live))
+        await this.client.patch(resource, key, 'merge', { metadata: { annotations: origin } });
+      return 'unchanged';
+    }
+    const { metadata, ...rest } = forced ?? manifest;
+    const annotations = { ...metadata.annotations, ...origin, [digestAnnotation]: digestOf(manifest) };
+    const object = { ...rest, metadata: { ...metadata, annotations } };
+    // The pods of a Job cannot be changed, and a Service cannot gain or lose its cluster IP.
+    const isImmutable = ['Job', 'Pod'].includes(manifest.kind) || isHeadless(live) !== isHeadless(manifest);
+    if (live !== undefined && isImmutable) await this.remove([live]);
+    if (live === undefined || isImmutable) await this.client.create(resource, object);
+    else await this.client.update(resource, object);
+    return live === undefined ? 'created' : 'updated';
+  }
+
+  /** Applies a strategic merge patch, unless the object is gone. */
+  async patch(object: LiveObject, patch: object): Promise<void> {
+    const key = { namespace: this.namespace, name: object.metadata?.name ?? '' };
+    await ignoring(this.client.patch(resourceOf(object), key, 'strategic', patch), 'NotFound');
+  }
+
+  /** Starts the deletion of the objects. */
+  async delete(objects: readonly LiveObject[]): Promise<void> {
+    for (const object of objects) {
+      const key = { namespace: this.namespace, name: object.metadata?.name ?? '' };
+      const propagationPolicy = isWorkload(object) ? 'Foreground' : 'Background';
+      const preconditions = { uid: object.metadata?.uid };
+      await ignoring(this.client.delete(resourceOf(object), key, { propagationPolicy, preconditions }), 'NotFound');
+    }
+  }
+
+  /** Resolves when the objects and their pods are gone. */
+  async remove(objects: readonly LiveObject[]): Promise<void> {
+    await this.delete(objects);
+    for (const object of objects)
+      await this.waitUntil(shownName(object), 'gone', async () => {
+        const remaining = await this.find(object.kind, object.metadata?.name);
+        return remaining?.metadata?.uid !== object.metadata?.uid;
+      });
+  }
+
+  /** `name` and `state` are for the error after ten minutes. */
+  async waitUntil(name: string, state: string, isReached: () => Promise<boolean>): Promise<void> {
+    if (await pollUntil(this.clock, { timeoutMs: STATE_LIMIT_MS, intervalMs: POLL_MS }, isReached)) return;
+    throw new UserError(
+      `${name} is not ${state} after ${formatDuration(STATE_LIMIT_MS)}; see kubectl describe ${name}`,
+    );
+  }
+
+  private owns({ metadata }: LiveObject): boolean {
+    const isLabelled = metadata?.labels?.[projectLabel] === labelValue(this.project);
+    return isLabelled && metadata.annotations?.[digestAnnotation] !== undefined;
+  }
+
+  private async findOwn(manifest: Manifest): Promise<LiveObject | undefined> {
+    const live = await this.find(manifest.kind, manifest.metadata.name);
+    if (live === undefined) return undefined;
+    if (!this.owns(live)) {
+      const problem = `${shownName(live)} in the namespace ${this.namespace} does not belong to the project ${this.project}`;
+      throw new UserError(`${problem}; give this project a namespace of its own, with --namespace`);
+    }
+    if (live.metadata?.deletionTimestamp === undefined) return live;
+    await this.remove([live]);
+    return undefined;
+  }
+}
+
+export function isCurrent(live: LiveObject, manifest: Manifest): boolean {
+  const replicasOf = (object: object): unknown => (object as { spec?: { replicas?: number } }).spec?.replicas;
+  const isSame = live.metadata?.annotations?.[digestAnnotation] === digestOf(manifest);
+  return isSame && replicasOf(live) === replicasOf(manifest);
+}
+
+/** `my_data` and `my-data` have the same claim name, and must not get each other's data. */
+function checkSameVolume(live: LiveObject, manifest: Manifest): void {
+  const [stored, wanted] = [live, manifest].map(({ metadata }) => metadata?.annotations?.[volumeAnnotation]);
+  if (stored !== wanted)
+    throw new UserError(`${objectId(live)} has the data of the volume ${stored}; give ${wanted} another name`);
+  const [storedClass, wantedClass] = [live, manifest].map(
+    (one) => (one as PersistentVolumeClaim).spec?.storageClassName,
+  );
+  if (wantedClass !== undefined && wantedClass !== storedClass)
+    throw new UserError(
+      `the volume ${stored} has the class ${storedClass}, which cannot change to ${wantedClass}; copy its data to a new volume`,
+    );
+}
+
+function isHeadless(object: object | undefined): boolean {
+  const service: { spec?: { clusterIP?: string } } | undefined = object;
+  return service?.spec?.clusterIP === 'None';
+}

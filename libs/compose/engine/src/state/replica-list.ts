@@ -1,0 +1,139 @@
+import { resources, type Service } from '#api';
+import { type ObjectClient } from '#client';
+import { projectLabel, roleLabel, serviceLabel } from '#compose';
+import { compareText, type DeepReadonly, groupBy, UserError } from '#machinery';
+import { hostPortsOf } from '#pods';
+import { splitByService } from './pod-members';
+import { type LivePod, type PodState, podStateOf } from './pod-state';
+import { serviceOf } from './project-objects';
+import { checkServiceNames, replicaPods, requireRunningPods } from './replicas';
+import { type Session } from './session';
+
+const anyAddress = '0.0.0.0';
+
+/** These have the field names of `docker compose ps --format json`. */
+export interface Publisher {
+  readonly URL: string;
+  readonly TargetPort: number;
+  readonly PublishedPort: number;
+  readonly Protocol: string;
+}
+
+export interface Replica {
+  /** The name of the pod. */
+  readonly Name: string;
+  readonly Names: string;
+  readonly ID: string;
+  readonly Image: string;
+  readonly Project: string;
+  readonly Service: string;
+  readonly State: PodState['state'];
+  readonly Health: string;
+  readonly ExitCode: number;
+  readonly Status: string;
+  readonly Ports: string;
+  readonly Publishers: readonly Publisher[];
+}
+
+/** The replicas of the named services, or of all. Also those that have exited. */
+export async function listReplicas(session: Session, named: readonly string[] = []): Promise<Replica[]> {
+  const { objects, cluster } = session;
+  await checkServiceNames(session, named);
+  const address = (await cluster.local?.readListenAddress()) ?? anyAddress;
+  const onMachine = (port: Publisher): Publisher => (port.URL === anyAddress ? { ...port, URL: address } : port);
+  const services = await objects.list(resources.services);
+  const forwarders = (await objects.list(resources.pods)).filter(({ metadata }) => metadata?.labels?.[roleLabel]);
+  return (await replicaPods(objects, named)).map(({ service, pod }) => {
+    const state = podStateOf(pod, objects.clock.now());
+    const shared = services
+      .filter((one) => serviceOf(one) === service && one.spec?.ports?.[0]?.name !== 'domain')
+      .flatMap((one) => sharedPortsOf(one, forwarders));
+    const publishers = state.state === 'exited' ? [] : [...ownPortsOf(pod), ...shared].map(onMachine);
+    return {
+      Name: pod.metadata?.name ?? '',
+      Names: pod.metadata?.name ?? '',
+      ID: pod.metadata?.uid ?? '',
+      Image: pod.spec?.containers[0]?.image ?? '',
+      Project: objects.project,
+      Service: service,
+      State: state.state,
+      Health: state.health ?? '',
+      ExitCode: state.exitCode ?? 0,
+      Status: formatStatus(state),
+      Ports: publishers.map((one) => `${one.URL}:${one.PublishedPort}->${one.TargetPort}/${one.Protocol}`).join(', '),
+      Publishers: publishers,
+    };
+  });
+}
+
+/** Where a running replica publishes a port of its container. */
+export async function findPublishedPort(
+  session: Session,
+  service: string,
+  target: number,
+  options: { readonly index?: number; readonly protocol: string },
+): Promise<Publisher> {
+  const [pod] = await requireRunningPods(session, service, options.index);
+  const replica = (await listReplicas(session, [service])).find(({ Name }) => Name === pod.metadata?.name);
+  const found = replica?.Publishers.find((one) => one.TargetPort === target && one.Protocol === options.protocol);
+  if (found === undefined)
+    throw new UserError(`${service} does not publish port ${target}/${options.protocol}; see nestor compose ps`);
+  return found;
+}
+
+/** The projects that run, or with `all` also the stopped ones, with the field names of `docker compose ls --format json`. */
+export async function listProjects(
+  client: ObjectClient,
+  now: number,
+  options: { readonly namespace?: string; readonly all?: boolean },
+) {
+  const { items } = await client.list(resources.pods, {
+    namespace: options.namespace,
+    labelSelector: `${projectLabel},${serviceLabel}`,
+  });
+  const replicas = items
+    .flatMap(splitByService)
+    .map((pod) => ({
+      key: `${pod.metadata?.labels?.[projectLabel]} ${pod.metadata?.namespace}`,
+      state: podStateOf(pod, now).state,
+    }))
+    .filter(({ state }) => options.all === true || state === 'running' || state === 'restarting')
+    .sort((a, b) => compareText(a.key, b.key) || compareText(a.state, b.state));
+  return [...groupBy(replicas, ({ key }) => key)].map(([key, own]) => {
+    const [Name = '', Namespace = ''] = key.split(' ');
+    const counts = [...groupBy(own, ({ state }) => state)].map(([state, { length }]) => `${state}(${length})`);
+    // The cluster does not know the paths of the files.
+    return { Name, Status: counts.join(', '), ConfigFiles: 'N/A', Namespace };
+  });
+}
+
+function formatStatus({ state, health, exitCode, reason }: PodState): string {
+  const word = { created: 'Created', running: 'Up', restarting: 'Restarting', exited: 'Exited', removing: 'Removing' }[
+    state
+  ];
+  const detail = health === 'starting' ? 'health: starting' : (health ?? exitCode ?? reason);
+  return detail === undefined ? word : `${word} (${detail})`;
+}
+
+function ownPortsOf(pod: LivePod): Publisher[] {
+  return hostPortsOf(pod).map(({ ip, port, containerPort, protocol }) => ({
+    URL: ip,
+    TargetPort: containerPort,
+    PublishedPort: port,
+    Protocol: protocol.toLowerCase(),
+  }));
+}
+
+function sharedPortsOf({ spec, status }: DeepReadonly<Service>, forwarders: readonly LivePod[]): Publisher[] {
+  const [balancer] = status?.loadBalancer?.ingress ?? [];
+  return (spec?.ports ?? []).map(({ port, nodePort, targetPort, protocol = 'TCP' }) => {
+    const forwarded = forwarders.flatMap(ownPortsOf).find(({ PublishedPort }) => PublishedPort === port);
+    return {
+      URL:
+        balancer?.ip ?? balancer?.hostname ?? (spec?.type === 'ClusterIP' ? forwarded?.URL : undefined) ?? anyAddress,
+      TargetPort: Number(targetPort),
+      PublishedPort: balancer === undefined ? (nodePort ?? port) : port,
+      Protocol: protocol.toLowerCase(),
+    };
+  });
+}

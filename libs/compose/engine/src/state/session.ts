@@ -1,0 +1,91 @@
+import { type Writable } from 'node:stream';
+import { type ClusterAccess, type ObjectClient } from '#client';
+import {
+  ComposeError,
+  loadProject,
+  locateFiles,
+  type Project,
+  projectNameOf,
+  type ProjectOptions,
+  type Warn,
+} from '#compose';
+import { type Builder, type BuildRequest, type ImageReporter } from '#images/build';
+import { type ProjectObjects } from './project-objects';
+
+/** Where the engine reports progress. Results are returned instead. */
+export interface Reporter extends ImageReporter {
+  readonly warn: Warn;
+  /** These get what containers write. The engine never ends them. */
+  readonly stdout: Writable;
+  readonly stderr: Writable;
+}
+
+/** The images of a cluster on this machine. */
+export interface LocalImages {
+  /** `fake` if the pods are simulated. */
+  readonly runtime: string;
+  /** Whether Docker or Podman stores the images. */
+  readonly isEngine: boolean;
+  findBuilder(): Promise<Builder>;
+  /** Also copies the image to the cluster. */
+  build(builder: Builder, request: BuildRequest): Promise<unknown>;
+  copy(builder: Builder, name: string): Promise<void>;
+  /** Undefined if this machine does not have the image. */
+  inspect(image: string): Promise<{ id: string; volumes: readonly string[]; healthcheck?: object } | undefined>;
+}
+
+/** What the engine can do besides the API, if the cluster is on this machine. */
+export interface LocalCluster {
+  /** Whether this machine is a server of `nestor server`. */
+  readonly isServer: boolean;
+  openImages(): Promise<LocalImages>;
+  /** Resolves with false if it has failed, and has told the user why. */
+  pullImage(image: string): Promise<boolean>;
+  /** Where this machine has the ports that pods publish on all addresses of the node. Undefined: on all addresses, too. */
+  readListenAddress(): Promise<string | undefined>;
+}
+
+export interface Cluster {
+  readonly client: ObjectClient;
+  /** For logs and exec, which the client does not offer. */
+  readonly access: ClusterAccess;
+  readonly local?: LocalCluster;
+}
+
+/** One project on one cluster. */
+export interface Session {
+  readonly cluster: Cluster;
+  readonly objects: ProjectObjects;
+  readonly reporter: Reporter;
+  /** How the user has selected the project. */
+  readonly source: ProjectOptions;
+  /** Undefined if no file was read. */
+  readonly project?: Project;
+}
+
+export interface FoundProject {
+  readonly name: string;
+  /** Undefined if the whole project is meant: as in Docker, a name without a file selects everything that has this name. */
+  readonly files?: readonly string[];
+  readonly project?: Project;
+}
+
+/**
+ * Reads a project for the commands that act on what runs. A mistake in a file is only a warning, so that it cannot keep services running.
+ * @param deletesVolumes makes the mistake an error, because only the file can tell which volumes are meant
+ */
+export function findProject(source: ProjectOptions, deletesVolumes = false): FoundProject {
+  const silent = { ...source, warn: () => undefined };
+  if (source.projectName && source.files === undefined) return { name: projectNameOf(silent) };
+  let files = source.files;
+  try {
+    files = locateFiles(silent);
+    const project = loadProject(silent, [], { readsEnvFiles: false });
+    return { name: project.name, files, project };
+  } catch (error) {
+    if (!(error instanceof ComposeError) || (files && deletesVolumes)) throw error;
+    const name = projectNameOf(silent);
+    source.warn(error.position, error.message);
+    return { name, files };
+  }
+}

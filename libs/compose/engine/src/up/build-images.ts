@@ -1,0 +1,110 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Build, type ServicePlan } from '#compose';
+import { type Builder, type BuildRequest, checkedName, findBuilder, imageIdIn, runBuild } from '#images/build';
+import { hasReason, UserError } from '#machinery';
+import { type Cluster, type Reporter } from '../state/session';
+
+type Services = readonly Pick<ServicePlan, 'name' | 'build'>[];
+
+interface BuildOptions {
+  /** `access` is needed only without `local`. */
+  readonly cluster: Partial<Cluster>;
+  readonly namespace: string;
+  /** `--build`: also images that exist. */
+  readonly isForced: boolean;
+  /** The IDs of the images that the project's services run now. */
+  readonly runningIds: ReadonlySet<string>;
+  readonly reporter: Reporter;
+}
+
+/** Builds the missing images, and brings them to the cluster. Resolves with the image ID of each service that has `build`. */
+export async function buildImages(services: Services, request: BuildOptions): Promise<Map<string, string>> {
+  const { cluster, isForced, runningIds, reporter } = request;
+  if (cluster.local === undefined) return buildAndUpload(services, request);
+  const ids = new Map<string, string>();
+  const images = await cluster.local.openImages();
+  if (images.runtime === 'fake') {
+    reporter.warn(undefined, 'nothing is built, because the pods of this cluster are simulated');
+    return ids;
+  }
+  const builder = await unlessMissing(images.findBuilder(), request);
+  if (builder === undefined) return ids;
+  const done = new Set<string>();
+  for (const { name, build } of services) {
+    const image = build?.tags[0];
+    if (build === undefined || image === undefined) continue;
+    const existing = await imageIdIn(builder, image);
+    if (!done.has(image)) {
+      if (existing === undefined || isForced || build.isAlwaysBuilt)
+        await withBuildFiles(build, (files) => images.build(builder, files));
+      else if (!runningIds.has(existing)) await images.copy(builder, image);
+    }
+    done.add(image);
+    ids.set(name, (await imageIdIn(builder, image)) ?? '');
+  }
+  return ids;
+}
+
+/** Always builds, because an image that happens to be on this machine may be older than the files. */
+async function buildAndUpload(services: Services, request: BuildOptions): Promise<Map<string, string>> {
+  const {
+    cluster: { access },
+    namespace,
+    isForced,
+    reporter,
+  } = request;
+  const ids = new Map<string, string>();
+  const builder = await unlessMissing(findBuilder(), request);
+  if (access === undefined || builder === undefined) return ids;
+  const remote = new (await import('#images/remote')).RemoteImages(access, namespace, reporter);
+  const builds = new Map(services.flatMap(({ build }) => (build ? [[checkedName(build.tags[0] ?? ''), build]] : [])));
+  try {
+    await remote.checkUpload([...builds.keys()]);
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    if (!hasReason(error.cause, 'NotFound') && (isForced || !hasReason(error.cause, 'Forbidden'))) throw error;
+    reporter.warn(
+      undefined,
+      `nothing is built, so push ${[...builds.keys()].join(', ')} to a registry: ${error.message}`,
+    );
+    return ids;
+  }
+  // All builds come first, so that a failed one leaves the cluster unchanged.
+  for (const build of builds.values()) await withBuildFiles(build, (files) => runBuild(builder, files, reporter));
+  for (const [image, { tags }] of builds) await remote.copy(builder, image, tags.map(checkedName));
+  for (const { name, build } of services)
+    if (build !== undefined) ids.set(name, (await imageIdIn(builder, build.tags[0] ?? '')) ?? '');
+  return ids;
+}
+
+/** Without `--build`, a missing builder is only a warning. */
+function unlessMissing(search: Promise<Builder>, { isForced, reporter }: BuildOptions): Promise<Builder | void> {
+  return search.catch((error: unknown) => {
+    if (isForced || !(error instanceof UserError)) throw error;
+    reporter.warn(
+      undefined,
+      'nothing is built, because neither Docker, Podman nor buildah works; nestor image load adds images',
+    );
+  });
+}
+
+/** Calls `use` with the request for the builder, while an inline Dockerfile and the secrets are in a private directory. */
+async function withBuildFiles(build: Build, use: (request: BuildRequest) => Promise<unknown>): Promise<void> {
+  const directory = await mkdtemp(join(tmpdir(), 'nestor-build-'));
+  const flags = [...build.flags];
+  const write = async (content: string | Buffer): Promise<string> => {
+    const file = join(directory, `file-${flags.length}`);
+    await writeFile(file, content, { mode: 0o600 });
+    return file;
+  };
+  try {
+    if (build.inlineDockerfile !== undefined) flags.push(`--file=${await write(build.inlineDockerfile)}`);
+    for (const [id, content] of Object.entries(build.secrets))
+      flags.push(`--secret=id=${id},src=${await write(content)}`);
+    await use({ context: build.context, names: build.tags.map(checkedName), flags });
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,74 @@
+import { isReplicated, labelValue, type Project, type ServicePlan, type Warn } from '#compose';
+import { errorMessage, UserError } from '#machinery';
+import { findContainerData, unmountedPaths } from '../state/container-data';
+import { type ProjectObjects } from '../state/project-objects';
+import { type LocalImages } from '../state/session';
+import { type VolumeCopier } from './copy-volumes';
+
+const pullPolicies = { always: 'Always', missing: 'IfNotPresent', never: 'Never' };
+
+/** What `up` has read from the image of each service, by service. */
+export interface ImageVolumes {
+  /** The image's `VOLUME` paths on which the Compose file mounts nothing. Each gets a claim. */
+  readonly claimed: Map<string, readonly string[]>;
+  /** The `VOLUME` paths that a running container has without a claim. Replacing the container would delete their data. */
+  readonly inContainer: Map<string, readonly string[]>;
+  readonly imageIds: Map<string, string>;
+  readonly healthChecks: Map<string, object | undefined>;
+}
+
+interface ImageVolumesRequest {
+  readonly project: Project;
+  readonly objects: ProjectObjects;
+  readonly copier: VolumeCopier;
+  readonly warn: Warn;
+  /** Overrides `pull_policy`. */
+  readonly pull?: keyof typeof pullPolicies;
+}
+
+/** Kubernetes deletes the data in a `VOLUME` with its container, and Docker Compose keeps it. Pulls missing images to find the paths. */
+export async function findImageVolumes(
+  services: readonly Pick<ServicePlan, 'name' | 'container' | 'pullPod' | 'build'>[],
+  images: LocalImages,
+  { project, objects, copier, warn, pull }: ImageVolumesRequest,
+): Promise<ImageVolumes> {
+  const read = (image = '') => images.inspect(image);
+  const containerData = await findContainerData(objects, images);
+  const found: ImageVolumes = {
+    claimed: new Map(),
+    inContainer: new Map(),
+    imageIds: new Map(),
+    healthChecks: new Map(),
+  };
+  const searches = services.map(async ({ name, container, pullPod, build }) => {
+    const imagePullPolicy = pull === undefined ? container.imagePullPolicy : pullPolicies[pull];
+    const containers = pullPod.spec?.containers.map((one) => ({ ...one, imagePullPolicy })) ?? [];
+    const pod = { ...pullPod, spec: { ...pullPod.spec, containers } };
+    const present = imagePullPolicy === 'Always' && build === undefined ? undefined : await read(container.image);
+    const image = present ?? (await copier.run(name, pod).then(() => read(container.image)));
+    if (image === undefined)
+      return warn(
+        undefined,
+        `the image of ${name} is on another machine; list its VOLUMEs under volumes to keep their data`,
+      );
+    const paths = unmountedPaths(image.volumes, container, images);
+    const service = project.services[name] ?? {};
+    const inContainer = service.deploy?.mode === 'global' ? [] : (containerData.get(labelValue(name)) ?? []);
+    found.imageIds.set(name, image.id);
+    // A new probe would replace the container that has the data.
+    if (inContainer.length === 0) found.healthChecks.set(name, image.healthcheck);
+    if (inContainer.length > 0) found.inContainer.set(name, inContainer);
+    else if (paths.length === 0) return;
+    else if (!isReplicated(service)) found.claimed.set(name, paths);
+    else warn(undefined, `${name} has replicas, so the data in VOLUME ${paths.join(', ')} ends with each container`);
+  });
+  const errors = (await Promise.allSettled(searches)).flatMap((one): unknown =>
+    one.status === 'rejected' ? one.reason : [],
+  );
+  for (const error of errors) if (!(error instanceof UserError)) throw error;
+  // All messages end with the same advice, which is printed once.
+  const paragraphs = errors.flatMap((error) => errorMessage(error).split('\n\n'));
+  if (errors.length > 0)
+    throw new UserError(paragraphs.filter((one, at) => paragraphs.lastIndexOf(one) === at).join('\n\n'));
+  return found;
+}

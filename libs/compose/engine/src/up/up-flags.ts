@@ -1,0 +1,64 @@
+// What the flags of `up` change in a project and its plan.
+import { labelValue, objectId, type Plan, type Project, suggestion } from '#compose';
+import { UserError } from '#machinery';
+import { isClaim, serviceOf } from '../state/project-objects';
+import { memberNames } from './convergence';
+
+export interface UpOptions {
+  readonly detach?: boolean;
+  readonly wait?: boolean;
+  /** Seconds. */
+  readonly waitTimeout: number;
+  /** Undefined: only missing images. */
+  readonly build?: boolean;
+  readonly forceRecreate?: boolean;
+  readonly removeOrphans?: boolean;
+  /** False: only the named services. */
+  readonly deps?: boolean;
+  readonly scale?: ReadonlyMap<string, number>;
+  readonly pull?: 'always' | 'missing' | 'never';
+  readonly renewAnonVolumes?: boolean;
+  readonly abortOnContainerExit?: boolean;
+  readonly exitCodeFrom?: string;
+}
+
+/** @throws UserError if a flag names a service that is not started */
+export function checkFlags(project: Project, named: readonly string[], { scale, exitCodeFrom, deps }: UpOptions): void {
+  const started = deps === false && named.length > 0 ? named : project.selected;
+  for (const name of [...(scale?.keys() ?? []), exitCodeFrom])
+    if (name !== undefined && !started.includes(name))
+      throw new UserError(`no such service among those to start: ${name}${suggestion(name, started)}`);
+  for (const [name, replicas] of scale ?? [])
+    if (replicas > 1 && project.services[name]?.container_name)
+      throw new UserError(`${name} cannot have ${replicas} replicas with one container_name; remove that key`);
+}
+
+/** Applies `--scale` and `--pull`. On the local cluster `up` pulls by itself, so that the flag replaces no service. */
+export function withFlags(project: Project, { scale, pull }: UpOptions, isLocal: boolean): Project {
+  const entries = Object.entries(project.services).map(([name, service]) => {
+    const replicas = scale?.get(name);
+    const isScaled = replicas !== undefined && replicas !== (service.scale ?? service.deploy?.replicas ?? 1);
+    const setsPolicy = pull !== undefined && !service.build && (!isLocal || service.pull_policy === 'always');
+    return [
+      name,
+      { ...service, ...(isScaled && { scale: replicas }), ...(setsPolicy && { pull_policy: pull }) },
+    ] as const;
+  });
+  return { ...project, services: Object.fromEntries(entries) };
+}
+
+/** For `--no-deps`. All claims stay, because volumes that must be on one node are created together. */
+export function withoutDependencies(plan: Plan, named: readonly string[]): Plan {
+  const services = plan.services.filter((service) => memberNames(service).some((name) => named.includes(name)));
+  const idsOf = (some: Plan['services']) => new Set(some.flatMap(({ objects }) => objects.map(objectId)));
+  const [needed, all] = [idsOf(services), idsOf(plan.services)];
+  const objects = plan.objects.filter((one) => isClaim(one) || needed.has(objectId(one)) || !all.has(objectId(one)));
+  return { ...plan, services, objects };
+}
+
+/** For `run`, which must not change how the replicas of its service are reached. */
+export function withoutNetworkObjects(plan: Plan, service: string): Plan {
+  const isKept = (one: Plan['objects'][number]) =>
+    serviceOf(one) !== labelValue(service) || !['Service', 'NetworkPolicy'].includes(one.kind);
+  return { ...plan, objects: plan.objects.filter(isKept) };
+}

@@ -1,0 +1,15 @@
+/** Builds images with Docker, Podman or buildah, and restarts the workloads that use them. */
+export {
+  type Builder,
+  type BuildRequest,
+  checkedName,
+  findBuilder,
+  imageIdIn,
+  nameOfContext,
+  requireImage,
+  runBuild,
+  withArchive,
+} from './src/builder';
+export { isArchiveName, openArchive } from './src/archive-file';
+export { formatSize, type ImageReporter, type Progress } from './src/image-reporter';
+export { restartWorkloads } from './src/restart-workloads';

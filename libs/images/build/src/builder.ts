@@ -1,0 +1,129 @@
+import { spawn, type StdioOptions } from 'node:child_process';
+import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import { mkdtemp, open } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { basename, join, resolve } from 'node:path';
+import { tryProgram } from '#host';
+import { taggedName } from '#images/pins';
+import { UserError } from '#machinery';
+import { normalizeImage } from '../../src/normalize-image';
+import { type ImageReporter } from './image-reporter';
+
+const builders = ['docker', 'podman', 'buildah'] as const;
+/** A program that builds images, and keeps them. */
+export type Builder = (typeof builders)[number];
+
+export interface BuildRequest {
+  /** A directory or a URL. */
+  readonly context: string;
+  /** Results of `checkedName`. */
+  readonly names: readonly string[];
+  /** As the builder takes them. */
+  readonly flags: readonly string[];
+}
+
+/** Enough for an engine in a virtual machine to wake up. */
+const probeMs = 30_000;
+
+/**
+ * The builder that the user has chosen, or else the first that is installed and, for Docker, has its engine.
+ * @param preferred is tried first
+ * @throws UserError with the problem of each
+ */
+export async function findBuilder(chosen?: Builder, preferred: Builder = 'docker'): Promise<Builder> {
+  const candidates = chosen === undefined ? new Set([preferred, ...builders]) : [chosen];
+  const problems: string[] = [];
+  for (const builder of candidates) {
+    const args = builder === 'docker' ? ['version', '--format', '{{.Server.Version}}'] : ['--version'];
+    const result = await tryProgram(builder, args, { limitMs: probeMs }).catch(() => undefined);
+    if (result?.code === 0) return builder;
+    problems.push(`  ${builder}: ${result === undefined ? 'not installed' : result.stderr.trim() || 'no response'}`);
+  }
+  throw new UserError(`no image builder is available; install or start one of these:\n${problems.join('\n')}`);
+}
+
+/** With its registry, because Podman and buildah would add `localhost/` where pods expect `docker.io/`. */
+export function checkedName(name: string): string {
+  const normalized = taggedName(name);
+  if (normalized === undefined)
+    throw new UserError(`${name} is not a valid name for an image; use lower case, like app or team/app:v1`);
+  return normalized;
+}
+
+/** The default name of the image that is built from a directory. */
+export function nameOfContext(context: string): string {
+  const name = basename(resolve(context)).toLowerCase();
+  if (context.includes('://') || normalizeImage(name) === undefined)
+    throw new UserError(`${context} gives the image no name; choose one with -t`);
+  return name;
+}
+
+/** Runs `<builder> build`. Rejects with `UserError` if it fails. */
+export async function runBuild(
+  builder: Builder,
+  { context, names, flags }: BuildRequest,
+  reporter: ImageReporter,
+): Promise<void> {
+  await run(
+    builder,
+    ['build', ...names.map((name) => `--tag=${name}`), ...flags, '--', context],
+    reporter.builderStdio(),
+  );
+}
+
+/** The ID of the builder's image; undefined if it has none of this name. */
+export async function imageIdIn(builder: Builder, name: string): Promise<string | undefined> {
+  const args =
+    builder === 'buildah'
+      ? ['inspect', '--type', 'image', '--format', '{{.FromImageID}}', name]
+      : ['image', 'inspect', '--format', '{{.Id}}', name];
+  const { code, stdout } = await tryProgram(builder, args, { limitMs: probeMs });
+  return code === 0 ? `sha256:${stdout.trim().replace(/^sha256:/, '')}` : undefined;
+}
+
+/** The ID of the builder's image. Rejects with `UserError` if it has none of this name. */
+export async function requireImage(builder: Builder, name: string): Promise<string> {
+  const id = await imageIdIn(builder, name);
+  if (id === undefined) throw new UserError(`${name} is neither a file nor an image of ${builder}`);
+  return id;
+}
+
+/** Calls `use` with a temporary file that has the image, in the format of `docker save`. */
+export async function withArchive(
+  builder: Builder,
+  image: string,
+  use: (file: string) => Promise<void>,
+): Promise<void> {
+  // Without a tag, `docker save` would take all tags.
+  const name = /(:[^/]+|^[0-9a-f]{12,64})$/.test(image) ? image : `${image}:latest`;
+  const directory = await mkdtemp(join(tmpdir(), 'nestor-image-'));
+  const file = join(directory, 'image.tar');
+  // Ctrl-C ends the builder, whose failure then removes the file.
+  const wait = (): void => undefined;
+  const clean = (): void => rmSync(directory, { recursive: true, force: true });
+  process.on('SIGINT', wait).once('exit', clean);
+  try {
+    if (builder === 'buildah')
+      await run(builder, ['push', '--quiet', name, `docker-archive:${file}:${name}`], 'inherit');
+    else {
+      // Not with --output: a confined docker, like the snap, sees another temporary directory.
+      const output = await open(file, 'w', 0o600);
+      await run(builder, ['save', name], ['ignore', output.fd, 'inherit']).finally(() => output.close());
+    }
+    await use(file);
+  } finally {
+    process.off('SIGINT', wait).off('exit', clean);
+    clean();
+  }
+}
+
+async function run(builder: Builder, args: readonly string[], stdio: StdioOptions): Promise<void> {
+  const child = spawn(builder, args, { stdio });
+  const passOn = (): void => void child.kill('SIGTERM');
+  process.once('SIGTERM', passOn);
+  await once(child, 'exit').finally(() => process.off('SIGTERM', passOn));
+  const { exitCode: code, signalCode: signal } = child;
+  if (code !== 0)
+    throw new UserError(`${builder} ${args[0]} failed (${signal ?? `exit code ${code}`}); the cluster is unchanged`);
+}

@@ -1,0 +1,158 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Readable } from 'node:stream';
+import { type ClusterAccess, type ObjectClient } from '#client';
+import { type Builder, formatSize, type ImageReporter, openArchive, requireImage, withArchive } from '#images/build';
+import { shortId, taggedName, type UploadedImage, uploadedImages } from '#images/pins';
+import {
+  machinePlatform,
+  type Platform,
+  sendArchive,
+  type SendOptions,
+  sendRootFilesystem,
+  type SentImage,
+  UploadsClient,
+} from '#images/uploads';
+import { type DeepReadonly, errorMessage, hasReason, ignoring, objectKey, systemClock, UserError } from '#machinery';
+
+/** The images that were uploaded to one namespace of a cluster of servers. */
+export class RemoteImages {
+  /** The IDs of the images that this object has uploaded, by name. */
+  readonly uploaded = new Map<string, string>();
+  private platform: Platform | undefined;
+
+  constructor(
+    /** Replaced when its token is renewed. */
+    public access: ClusterAccess,
+    readonly namespace: string,
+    private readonly reporter: ImageReporter,
+  ) {}
+
+  /** Fails early if an upload of these names would be refused. Resolves with the platform of the nodes. */
+  async checkUpload(names: readonly string[] = []): Promise<Platform> {
+    try {
+      const { platforms } = await new UploadsClient(this.access, this.namespace).commit({ names });
+      this.platform = platforms[0] ?? machinePlatform();
+      return this.platform;
+    } catch (error) {
+      throw this.explain(error);
+    }
+  }
+
+  /** @param names replace the names in the archive */
+  load(archive: Readable, names?: readonly string[]): Promise<void> {
+    return this.send(async (options, report) => {
+      for await (const sent of sendArchive(archive, names, options)) report(sent);
+    });
+  }
+
+  /** Uploads the builder's image `source` under the given names. */
+  async copy(builder: Builder, source: string, names: readonly string[]): Promise<void> {
+    await requireImage(builder, source);
+    await withArchive(builder, source, async (file) => this.load(await openArchive(file), names));
+  }
+
+  import(archive: Readable, name: string): Promise<void> {
+    return this.send(async (options, report) => report(await sendRootFilesystem(archive, name, options)));
+  }
+
+  /** Each version of each image, the latest first. */
+  async list(client: ObjectClient) {
+    return (await this.read(client)).flatMap(({ spec }) =>
+      spec.versions.map(({ id, bytes, uploadedAt, uploadedBy }, index) => {
+        return { id, tags: [spec.image], digests: [], sizeBytes: bytes, isLatest: index === 0, uploadedAt, uploadedBy };
+      }),
+    );
+  }
+
+  /** Removes nothing if one of the names is unknown. */
+  async remove(client: ObjectClient, names: readonly string[]): Promise<void> {
+    const all = await this.read(client);
+    const images = names.map((name) => {
+      const found = all.find(({ spec }) => spec.image === taggedName(name));
+      if (found === undefined) throw new UserError(`the namespace ${this.namespace} has no image named ${name}`);
+      return found;
+    });
+    for (const image of new Set(images)) await this.delete(client, image);
+  }
+
+  /** Removes the images that no workload uses. */
+  async prune(client: ObjectClient): Promise<void> {
+    for (const image of await this.read(client)) {
+      await this.delete(client, image).catch((error: unknown) => {
+        if (!hasReason(error, 'Conflict')) throw error;
+        this.reporter.say(`Kept ${image.spec.image}, which is in use`);
+      });
+    }
+  }
+
+  /** Rejects with Conflict if the image is in use, or was just uploaded again. */
+  private async delete(client: ObjectClient, image: DeepReadonly<UploadedImage>): Promise<void> {
+    await client.delete(uploadedImages, objectKey(image), {
+      preconditions: { resourceVersion: image.metadata?.resourceVersion },
+    });
+    this.reporter.say(`Removed ${image.spec.image}`);
+  }
+
+  private async read(client: ObjectClient): Promise<readonly DeepReadonly<UploadedImage>[]> {
+    return (await ignoring(client.list(uploadedImages, { namespace: this.namespace }), 'NotFound'))?.items ?? [];
+  }
+
+  private async send(work: (options: SendOptions, report: (sent: SentImage) => void) => Promise<void>): Promise<void> {
+    const platform = this.platform ?? (await this.checkUpload());
+    const line = this.reporter.startProgress();
+    const warn = (message: string): void => {
+      line.end();
+      this.reporter.sayProblem(`Note: ${this.reporter.escape(message)}`);
+    };
+    const report = ({ id, names, layers, sentLayers, sentBytes }: SentImage): void => {
+      line.end();
+      for (const name of names) this.uploaded.set(name, id);
+      const sent = `sent ${sentLayers} of ${layers} layers, ${formatSize(sentBytes)}`;
+      this.reporter.say(`Uploaded ${names.join(', ')} (${shortId(id)}) to the namespace ${this.namespace}: ${sent}`);
+    };
+    const onProgress = (bytes: number): void => line.show(() => `sending ${formatSize(bytes)}`);
+    const connect = (): Promise<UploadsClient> => this.connect();
+    const upload = (): Promise<void> =>
+      withScratch((scratch) => work({ connect, platform, scratch, clock: systemClock, onProgress, warn }, report));
+    try {
+      await (this.reporter.duringUpload?.(upload) ?? upload());
+    } catch (error) {
+      throw this.explain(error);
+    } finally {
+      line.end();
+    }
+  }
+
+  /** A token may expire during the build or the upload. */
+  private async connect(): Promise<UploadsClient> {
+    const renewed = await this.access.reload();
+    if (renewed.server === this.access.server) this.access = renewed;
+    return new UploadsClient(this.access, this.namespace);
+  }
+
+  private explain(cause: unknown): UserError {
+    if (hasReason(cause, 'NotFound') && !cause.status.details?.kind)
+      return new UserError(
+        `the cluster at ${this.access.server} takes no uploads; that needs nestor server, in a version that has them`,
+      );
+    const advice = hasReason(cause, 'Forbidden')
+      ? '\nThe ClusterRoles edit and nestor:image-uploader allow uploads; -n selects the namespace.'
+      : '';
+    return new UserError(`cannot upload the image: ${this.reporter.escape(errorMessage(cause))}${advice}`, { cause });
+  }
+}
+
+/** The directory is as large as the image, so it is also removed if the process exits. An upload can stop at any point. */
+async function withScratch(use: (directory: string) => Promise<void>): Promise<void> {
+  const directory = mkdtempSync(join(tmpdir(), 'nestor-upload-'));
+  const clean = (): void => rmSync(directory, { recursive: true, force: true });
+  process.once('exit', clean);
+  try {
+    await use(directory);
+  } finally {
+    process.off('exit', clean);
+    clean();
+  }
+}
