@@ -1,0 +1,70 @@
+import { resources } from '#api';
+import { Shop } from '../engine.fixture';
+
+const db = { image: 'db', restart: 'always', volumes: ['data:/data'] };
+const web = { image: 'web', restart: 'always', depends_on: ['db'], volumes: ['files:/files'] };
+const file = { services: { db, web }, volumes: { data: {}, files: {} } };
+const [data, files] = ['persistentvolumeclaim/data', 'persistentvolumeclaim/files'];
+
+let shop: Shop;
+beforeEach(async () => {
+  shop = new Shop();
+  await shop.up(file);
+});
+
+it('removes each service before its dependency, and keeps only the volumes', async () => {
+  await shop.down(file);
+  expect(await shop.list()).toEqual([data, files]);
+  expect(shop.lines).toEqual([
+    'Service web removed',
+    'Service db removed',
+    'Kept the volumes data, files; down --volumes deletes them',
+  ]);
+});
+
+it('deletes the volumes with --volumes', async () => {
+  await shop.down(file, { volumes: true });
+  expect(await shop.list()).toEqual([]);
+});
+
+it('deletes only the named service and its volumes', async () => {
+  await shop.down(file, { named: ['web'], volumes: true });
+  expect(await shop.list('Deployment', 'PersistentVolumeClaim')).toEqual(['deployment/db', data]);
+});
+
+it.each([
+  ['that the file calls external', { ...file, volumes: { files: {}, data: { external: true, name: 'shop_data' } } }],
+  ['that no service mounts any more', { ...file, services: { web, db: { ...db, volumes: [] } } }],
+])('keeps a volume %s', async (_, changed) => {
+  await shop.down(changed, { volumes: true });
+  expect(await shop.list()).toEqual([data]);
+});
+
+it('keeps a volume that a pod of someone else mounts', async () => {
+  const spec = { containers: [], volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] };
+  await shop.api.client.create(resources.pods, { metadata: { namespace: 'shop', name: 'backup' }, spec });
+  await shop.down(file, { volumes: true });
+  expect(await shop.list()).toEqual([data]);
+  expect(shop.lines).toContain('Kept the volume data, which pod/backup still uses');
+});
+
+it('keeps a service of an inactive profile, with its volume', async () => {
+  await shop.down({ ...file, services: { db, web: { ...web, profiles: ['front'] } } }, { volumes: true });
+  expect(await shop.list('Deployment', 'PersistentVolumeClaim')).toEqual(['deployment/web', files]);
+});
+
+it('removes the services of another file only with --remove-orphans, and never their volumes', async () => {
+  const other = { services: { mail: { image: 'mail' } } };
+  await shop.down(other, { file: 'other.yaml', volumes: true });
+  expect(await shop.list('Deployment')).toEqual(['deployment/db', 'deployment/web']);
+  await shop.down(other, { file: 'other.yaml', volumes: true, removeOrphans: true });
+  expect(await shop.list()).toEqual([data, files]);
+});
+
+it('removes the services of an invalid file, but refuses to delete volumes by it', async () => {
+  const invalid = { ...file, services: { db, web: { ...web, colour: 'red' } } };
+  await expect(shop.down(invalid, { volumes: true })).rejects.toThrow('colour');
+  expect(await shop.list('Deployment')).toHaveLength(2);
+  await shop.down(invalid);
+  expect(await shop.list()).toEqual([data, files]);
+});
