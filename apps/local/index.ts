@@ -4,7 +4,8 @@ export { serveContainer } from './src/container/serve-container';
 export { ClusterContext } from './src/contexts/cluster-context';
 export { readKubeconfigDocument } from './src/contexts/kubeconfig-files';
 export { runOnClusterFiles } from './src/files/cluster-files';
-export { completeRestore, type PendingRestore, resumeRestore } from './src/files/pending-restore';
+export { restoreCluster, saveCluster } from './src/files/cluster-snapshots';
+export { resumeRestore } from './src/files/pending-restore';
 export {
   purgeNamespace,
   rerunInNamespace,

@@ -1,3 +1,6 @@
+export { BootstrapTokens, type ListedToken } from './src/administration/bootstrap-tokens';
+export { FederationMembers } from './src/administration/federation';
+export { ClusterUsers } from './src/administration/users';
 export {
   type AdministratorOptions,
   asAdministrator,
@@ -121,6 +124,7 @@ export {
   trioMembers,
 } from './src/state/store-connection';
 export { StoreMembers } from './src/state/store-members';
+export { copyStore } from './src/state/store-migration';
 export { snapshotOfCluster, verifiedSnapshot } from './src/state/store-snapshot';
 export {
   type CommandResult,

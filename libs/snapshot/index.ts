@@ -4,7 +4,6 @@ export {
   ArchiveWriter,
   type BackupManifest,
   type Manifest,
-  peekManifest,
   readArchive,
   type SavedConfig,
 } from './src/archive';
@@ -18,14 +17,16 @@ export {
   volumeRecord,
 } from './src/local-volumes';
 export {
+  deleteSnapshots,
+  describeSnapshots,
   draftFile,
   existingSnapshotFile,
   isSnapshotName,
   removeAbandonedDrafts,
   snapshotFile,
-  snapshotNames,
   snapshotsDirectory,
 } from './src/snapshot-files';
 export { revisionsPerMs, stageRestore, unpack } from './src/stage-restore';
 export { readFromMembers } from './src/store-reader';
+export { saveStoreSnapshot } from './src/store-snapshot-file';
 export { discardRestore, stagingOf, swapRestore } from './src/swap-restore';

@@ -1,10 +1,11 @@
-import { existsSync } from 'node:fs';
-import { readdir, unlink } from 'node:fs/promises';
+import { createReadStream, existsSync, statSync } from 'node:fs';
+import { readdir, rm, unlink } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
 import { identify } from '#cluster';
 import { ignoreCodes, ignoreMissing } from '#host';
 import { UserError } from '#machinery';
+import { peekManifest } from './archive';
 
 const extension = '.tar';
 
@@ -38,10 +39,33 @@ export async function existingSnapshotFile(snapshot: string): Promise<string> {
   throw new UserError(`there is no snapshot ${snapshot}; ${advice}`);
 }
 
-export async function snapshotNames(): Promise<string[]> {
+async function snapshotNames(): Promise<string[]> {
   const files = (await readdir(snapshotsDirectory()).catch(ignoreMissing)) ?? [];
   const names = files.filter((file) => file.endsWith(extension)).map((file) => file.slice(0, -extension.length));
   return names.filter(isSnapshotName).sort();
+}
+
+/** The snapshots that have a name. Of an unreadable one, only the name, size and file are known. */
+export async function describeSnapshots() {
+  const snapshots = [];
+  for (const name of await snapshotNames()) {
+    const file = snapshotFile(name);
+    const { createdAt, runtime, volumes, images } =
+      (await peekManifest(createReadStream(file, { highWaterMark: 2 ** 20 }))) ?? {};
+    snapshots.push({ name, createdAt, bytes: statSync(file).size, runtime, volumes, images, file });
+  }
+  return snapshots;
+}
+
+/** Deletes snapshots by name. If one does not exist, none is deleted. */
+export async function deleteSnapshots(names: readonly string[], onDeleted: (file: string) => void): Promise<void> {
+  const path = names.find((name) => !isSnapshotName(name));
+  if (path !== undefined) throw new UserError(`${path} is not the name of a snapshot; nestor snapshot list shows them`);
+  for (const file of new Set(await Promise.all(names.map(existingSnapshotFile)))) {
+    await rm(file);
+    onDeleted(file);
+  }
+  await removeAbandonedDrafts(snapshotsDirectory());
 }
 
 /** The path under which this process writes a snapshot. */

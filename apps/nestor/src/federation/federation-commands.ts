@@ -13,7 +13,7 @@ export function addFederationCommands(federation: Command): void {
     .option('--region <name>', 'region of the cluster')
     .addOption(dataDir())
     .option('--kubeconfig <file>', kubeconfigHelp)
-    .action(lazyCommand(async () => (await import('./federation-join.js')).joinFederation));
+    .action(lazyCommand(async () => (await import('./federation-members.js')).joinFederation));
   federation
     .command('unjoin')
     .description('remove a cluster; its workloads move to the others')

@@ -44,7 +44,7 @@ export function addSnapshotCommands(snapshot: Command, parsePort: (text: string)
     .alias('rm')
     .description('delete snapshots')
     .argument('<name...>', 'names of snapshots')
-    .action(lazyCommand(async () => (await import('./snapshot.js')).deleteSnapshots));
+    .action(lazyCommand(async () => (await import('./snapshot.js')).removeSnapshots));
   snapshot
     .command('export', { hidden: true })
     .requiredOption('--data-dir <directory>')

@@ -1,9 +1,7 @@
-import { findStore, readTls, type StoreAddress, type StoreConnectionOptions, toUserError } from '#cluster';
-import { systemClock, UserError } from '#machinery';
-import { connectStore, type KeyValueStore, migrateStore } from '#store';
-import { silentLogger } from '#telemetry';
+import { copyStore, findStore, readTls, type StoreAddress, type StoreConnectionOptions } from '#cluster';
+import { UserError } from '#machinery';
 
-export interface MigrateCommandOptions extends StoreConnectionOptions {
+interface MigrateCommandOptions extends StoreConnectionOptions {
   readonly to: readonly string[];
   readonly toCaFile?: string;
   readonly toCertFile?: string;
@@ -11,10 +9,10 @@ export interface MigrateCommandOptions extends StoreConnectionOptions {
   readonly overwrite: boolean;
 }
 
-/** Copies all keys to another store or an etcd cluster. Nothing may write to the source meanwhile. */
+/** `nestor store migrate`. */
 export async function migrate(options: MigrateCommandOptions): Promise<void> {
   const source = await findStore(options);
-  const endpoints = options.to.flatMap(endpointsOf);
+  const endpoints = options.to.map(endpointsOf);
   const { toCaFile: caFile, toCertFile: certFile, toKeyFile: keyFile } = options;
   const files = {
     ...(caFile === undefined ? {} : { caFile }),
@@ -25,36 +23,13 @@ export async function migrate(options: MigrateCommandOptions): Promise<void> {
   if (endpoints.some((endpoint) => source.endpoints.includes(endpoint))) {
     throw new UserError('--to names the source store; give another one');
   }
-  const stores: KeyValueStore[] = [];
-  const say = (line: string): void => console.error(line);
-  try {
-    const from = await connect(source);
-    stores.push(from);
-    const to = await connect(target);
-    stores.push(to);
-    const { keys, leased, fromRevision, toRevision } = await migrateStore({
-      ...{ from, to, clock: systemClock, say },
-      mayHaveKeys: options.overwrite,
-    });
-    console.log(`Moved ${keys} keys: the source is at revision ${fromRevision}, the target at ${toRevision}.`);
-    if (leased > 0) console.log(`${leased} of them had a lease. In the target they have none, and do not expire.`);
-    console.log(`Start the gateways with STORE_ENDPOINTS=${endpoints.join(',')}`);
-  } catch (error) {
-    throw toUserError(error);
-  } finally {
-    for (const store of stores) await store.close();
-  }
-}
-
-function connect({ endpoints, tls }: StoreAddress): Promise<KeyValueStore> {
-  return connectStore({
-    endpoints,
-    ...(tls === undefined ? {} : { tls }),
-    clock: systemClock,
-    random: Math.random,
-    logger: silentLogger(),
-    requestTimeoutMs: 15_000,
+  const { keys, leased, fromRevision, toRevision } = await copyStore(source, target, {
+    mayHaveKeys: options.overwrite,
+    say: console.error,
   });
+  console.log(`Moved ${keys} keys: the source is at revision ${fromRevision}, the target at ${toRevision}.`);
+  if (leased > 0) console.log(`${leased} of them had a lease. In the target they have none, and do not expire.`);
+  console.log(`Start the gateways with STORE_ENDPOINTS=${endpoints.join(',')}`);
 }
 
 /** Accepts `etcd://` as an alias of `http://`. Servers with TLS need `https://`. */

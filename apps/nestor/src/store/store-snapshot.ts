@@ -1,55 +1,14 @@
-import { open, rename, rm } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
-import {
-  findMembers,
-  operate,
-  snapshotOfCluster,
-  type StoreConnectionOptions,
-  toUserError,
-  verifiedSnapshot,
-} from '#cluster';
+import { resolve } from 'node:path';
+import { type StoreConnectionOptions, toUserError } from '#cluster';
 import { formatBytes, UserError } from '#machinery';
-import { draftFile, removeAbandonedDrafts } from '#snapshot';
+import { saveStoreSnapshot } from '#snapshot';
 import { parseInitialCluster, restoreSnapshot, snapshotStatus } from '#store';
 import { type OutputOptions, printJson } from '#terminal';
 import { idOf } from './store-member';
 
-/** Downloads a snapshot and verifies its checksum. The file appears only when it is complete. */
 export async function saveSnapshot(file: string, options: StoreConnectionOptions): Promise<void> {
-  const members = await findMembers(options);
-  const size =
-    members === undefined
-      ? await save(await snapshotOfCluster(options.dataDir), file)
-      : await operate(members, (operator) => save(operator.snapshot(), file));
+  const size = await saveStoreSnapshot(file, options);
   console.log(`Snapshot saved at ${file}: ${formatBytes(size)}. It contains all Secrets: keep it private.`);
-}
-
-async function save(chunks: AsyncIterable<Uint8Array>, file: string): Promise<number> {
-  const unfinished = draftFile(file);
-  try {
-    await removeAbandonedDrafts(dirname(file));
-    const size = await download(chunks, unfinished);
-    await rename(unfinished, file);
-    return size;
-  } catch (error) {
-    await rm(unfinished, { force: true });
-    throw toUserError(error);
-  }
-}
-
-async function download(chunks: AsyncIterable<Uint8Array>, file: string): Promise<number> {
-  const target = await open(file, 'w', 0o600);
-  try {
-    let size = 0;
-    for await (const chunk of verifiedSnapshot(chunks)) {
-      await target.writeFile(chunk);
-      size += chunk.length;
-    }
-    await target.sync();
-    return size;
-  } finally {
-    await target.close();
-  }
 }
 
 export async function showSnapshot(

@@ -1,10 +1,16 @@
 import { type ClusterAccess } from '#client';
-import { type AdministratorOptions, isLocalCluster, isServerDirectory, readCredentials, withCluster } from '#cluster';
+import {
+  type AdministratorOptions,
+  ClusterUsers,
+  isLocalCluster,
+  isServerDirectory,
+  readCredentials,
+  withCluster,
+} from '#cluster';
 import { ApiError, UserError } from '#machinery';
 import { kubeconfig } from '#pki';
 import { alignColumns, type OutputOptions, printJson } from '#terminal';
 import { readLocalServer } from '../../../server';
-import { Users } from './users';
 
 interface AddUserOptions extends AdministratorOptions {
   readonly role: string;
@@ -47,8 +53,8 @@ export async function removeUser(name: string, options: AdministratorOptions): P
   console.log(`user "${name}" removed`);
 }
 
-function withUsers<T>(access: ClusterAccess, use: (users: Users) => Promise<T>): Promise<T> {
-  return withCluster(access, (client) => use(new Users(client))).catch((error: unknown) => {
+function withUsers<T>(access: ClusterAccess, use: (users: ClusterUsers) => Promise<T>): Promise<T> {
+  return withCluster(access, (client) => use(new ClusterUsers(client))).catch((error: unknown) => {
     throw error instanceof ApiError ? new UserError(error.message, { cause: error }) : error;
   });
 }

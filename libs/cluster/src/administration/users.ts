@@ -3,13 +3,13 @@ import { type ObjectClient } from '#client';
 import { type DeepReadonly, ignoring, isDns1123Subdomain, UserError } from '#machinery';
 
 /** A role, and where it applies. */
-export interface Grant {
+interface Grant {
   readonly role: string;
   /** Null: the whole cluster. */
   readonly namespace: string | null;
 }
 
-export interface User {
+interface User {
   readonly name: string;
   /** The name in RBAC and in the audit log. */
   readonly username: string;
@@ -31,7 +31,7 @@ const RBAC = 'rbac.authorization.k8s.io';
  * A user is a ServiceAccount with role bindings. Kubernetes cannot revoke a certificate, but a token names the UID of its
  * ServiceAccount, so it ends with that object and does not fit a later one of the same name.
  */
-export class Users {
+export class ClusterUsers {
   constructor(private readonly client: ObjectClient) {}
 
   /**

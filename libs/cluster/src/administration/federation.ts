@@ -1,65 +1,78 @@
 import { type Resource, resources } from '#api';
-import { clusterFinalizer, clusters, credentialsNamespace, memberAccount } from '#api/federation';
-import { type ObjectClient } from '#client';
-import { type AdministratorOptions, asAdministrator, readCredentials, withCluster } from '#cluster';
+import { type Cluster, clusterFinalizer, clusters, credentialsNamespace, memberAccount } from '#api/federation';
+import { type ClusterAccess, type ObjectClient } from '#client';
 import {
   type DeepReadonly,
-  delay,
+  hasReason,
   ignoring,
-  isDns1123Label,
   type KubernetesObject,
+  pollUntil,
   systemClock,
   UserError,
 } from '#machinery';
-import { noFederation } from './no-federation';
+import { withCluster } from '../administrator';
 
-export interface JoinOptions extends AdministratorOptions {
-  readonly clusterKubeconfig: string;
-  readonly label?: string;
-  readonly region?: string;
-}
-
+const noFederation =
+  'the cluster is no federation; start one with nestor up --federation, and select it with --data-dir or --kubeconfig';
 const fieldManager = 'nestor-cli';
 const controller = 'system:federation';
 const rbac = 'rbac.authorization.k8s.io';
 const tokenPollMs = 100;
 const tokenPatienceMs = 30_000;
 
-/**
- * Creates an account for the federation on the cluster that joins, and registers the cluster. The administrator's own credentials are not
- * stored.
- */
-export async function joinFederation(name: string, options: JoinOptions): Promise<void> {
-  if (!isDns1123Label(name)) throw new UserError('the name may have lower case letters, digits and hyphens');
-  const labels = parseLabels(options.label);
-  const member = await readCredentials({ dataDir: options.dataDir, kubeconfig: options.clusterKubeconfig });
-  const { server, ca: caPem, servername, proxyUrl } = member;
-  if (caPem === undefined)
-    throw new UserError(
-      `the kubeconfig ${options.clusterKubeconfig} has no certificate-authority, which the federation needs`,
-    );
-  if (servername !== undefined || proxyUrl !== undefined)
-    console.error(
-      `Warning: the federation connects to ${server} without a proxy or tls-server-name; the member is not ready unless that works.`,
-    );
-  await asAdministrator(options, async (client) => {
+/** What policies select a member by. */
+interface Placement {
+  readonly labels: Record<string, string>;
+  readonly region?: string;
+}
+
+/** The member clusters of a federation. Each method throws a `UserError` if the client's cluster is no federation. */
+export class FederationMembers {
+  constructor(private readonly client: ObjectClient) {}
+
+  /**
+   * Creates an account for the federation on the cluster that joins, and registers the cluster.
+   * @param member the credentials of that cluster's administrator, which are not stored
+   */
+  async join(
+    name: string,
+    member: ClusterAccess & { readonly ca: string },
+    { labels, region }: Placement,
+  ): Promise<void> {
+    const { client } = this;
     if ((await ignoring(client.list(clusters, { limit: 1 }), 'NotFound')) === undefined)
       throw new UserError(noFederation);
     const token = await withCluster(member, (remote) => createAccount(remote, memberAccount(name)));
-    await storeCredentials(client, name, { token, caBundle: caPem });
+    await storeCredentials(client, name, { token, caBundle: member.ca });
     await apply(client, clusters, {
       apiVersion: 'cluster.karmada.io/v1alpha1',
       kind: 'Cluster',
       metadata: { name, labels, finalizers: [clusterFinalizer] },
       spec: {
         syncMode: 'Push',
-        apiEndpoint: server,
+        apiEndpoint: member.server,
         secretRef: { namespace: credentialsNamespace, name },
-        ...(options.region === undefined ? {} : { region: options.region }),
+        ...(region === undefined ? {} : { region }),
       },
     });
-  });
-  console.log(`cluster "${name}" joined the federation`);
+  }
+
+  async list(): Promise<readonly DeepReadonly<Cluster>[]> {
+    const members = await ignoring(this.client.list(clusters), 'NotFound');
+    if (members === undefined) throw new UserError(noFederation);
+    return members.items;
+  }
+
+  /** The federation controller first moves the cluster's workloads to the other members. */
+  async remove(name: string): Promise<void> {
+    await this.list();
+    try {
+      await this.client.delete(clusters, { namespace: '', name });
+    } catch (error) {
+      if (hasReason(error, 'NotFound')) throw new UserError(`there is no cluster ${name} in the federation`);
+      throw error;
+    }
+  }
 }
 
 /** Creates a ServiceAccount with all permissions, and resolves with its token. Everything is deleted with the ClusterRoleBinding. */
@@ -82,10 +95,12 @@ async function createAccount(client: ObjectClient, name: string): Promise<string
     metadata: { ...metadata, annotations },
     type: 'kubernetes.io/service-account-token',
   };
-  for (const deadline = Date.now() + tokenPatienceMs; Date.now() < deadline; await delay(systemClock, tokenPollMs)) {
-    const { data } = await apply(client, resources.secrets, secret);
-    if (data?.['token'] !== undefined) return Buffer.from(data['token'], 'base64').toString('utf8');
-  }
+  const token = await pollUntil(
+    systemClock,
+    { timeoutMs: tokenPatienceMs, intervalMs: tokenPollMs },
+    async () => (await apply(client, resources.secrets, secret)).data?.['token'],
+  );
+  if (token !== undefined) return Buffer.from(token, 'base64').toString('utf8');
   throw new UserError('the cluster that joins issues no token for its ServiceAccount; look at its controller manager');
 }
 
@@ -130,15 +145,4 @@ function apply<T extends KubernetesObject>(
 ): Promise<DeepReadonly<T>> {
   const { namespace = '', name = '' } = object.metadata ?? {};
   return client.patch(resource, { namespace, name }, 'apply', object, { fieldManager, force: true });
-}
-
-function parseLabels(text = ''): Record<string, string> {
-  const pairs = text.split(',').filter((pair) => pair !== '');
-  return Object.fromEntries(
-    pairs.map((pair) => {
-      const [, key, value] = /^([^=]+)=(.*)$/.exec(pair) ?? [];
-      if (key === undefined || value === undefined) throw new UserError(`"${pair}" is no label; write key=value`);
-      return [key, value];
-    }),
-  );
 }

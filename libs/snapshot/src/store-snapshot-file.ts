@@ -1,0 +1,50 @@
+import { open, rename, rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import {
+  findMembers,
+  operate,
+  snapshotOfCluster,
+  type StoreConnectionOptions,
+  toUserError,
+  verifiedSnapshot,
+} from '#cluster';
+import { draftFile, removeAbandonedDrafts } from './snapshot-files';
+
+/**
+ * Downloads a snapshot of the store, and verifies its checksum. The file appears only when it is complete.
+ * @returns its size in bytes
+ */
+export async function saveStoreSnapshot(file: string, options: StoreConnectionOptions): Promise<number> {
+  const members = await findMembers(options);
+  return members === undefined
+    ? save(await snapshotOfCluster(options.dataDir), file)
+    : operate(members, (operator) => save(operator.snapshot(), file));
+}
+
+async function save(chunks: AsyncIterable<Uint8Array>, file: string): Promise<number> {
+  const unfinished = draftFile(file);
+  try {
+    await removeAbandonedDrafts(dirname(file));
+    const size = await download(chunks, unfinished);
+    await rename(unfinished, file);
+    return size;
+  } catch (error) {
+    await rm(unfinished, { force: true });
+    throw toUserError(error);
+  }
+}
+
+async function download(chunks: AsyncIterable<Uint8Array>, file: string): Promise<number> {
+  const target = await open(file, 'w', 0o600);
+  try {
+    let size = 0;
+    for await (const chunk of verifiedSnapshot(chunks)) {
+      await target.writeFile(chunk);
+      size += chunk.length;
+    }
+    await target.sync();
+    return size;
+  } finally {
+    await target.close();
+  }
+}
