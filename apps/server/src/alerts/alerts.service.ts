@@ -74,7 +74,8 @@ export class AlertsService implements OnApplicationBootstrap {
 
   private async sendAlerts(url: URL): Promise<void> {
     const { previous } = this;
-    const current = (this.previous = await this.check());
+    const current = await this.check();
+    this.previous = current;
     const now = systemClock.now();
     const receiver = createHash('sha256').update(url.href).digest('hex');
     const known = this.peers.ledger;

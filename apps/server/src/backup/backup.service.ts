@@ -126,10 +126,14 @@ export class BackupService implements OnApplicationBootstrap {
   private async recentVolumes(): Promise<readonly ClusterVolume[]> {
     this.listing ??= listClusterVolumes(this.local)
       .then(
-        (volumes) => void (this.volumes = volumes),
+        (volumes) => {
+          this.volumes = volumes;
+        },
         (err: unknown) => this.logger.debug({ err }, 'cannot list the volumes'),
       )
-      .finally(() => (this.listing = undefined));
+      .finally(() => {
+        this.listing = undefined;
+      });
     await waitAtMost(systemClock, LIST_MS, this.listing);
     return this.volumes;
   }

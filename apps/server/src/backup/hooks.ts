@@ -62,7 +62,9 @@ export async function execHook(access: ServerAccess, pod: DeepReadonly<Pod>, hoo
   const { container, command, timeoutMs } = hook;
   let errors = '';
   const stderr = new PassThrough({ encoding: 'utf8' });
-  stderr.on('data', (text: string) => (errors = (errors + text).slice(-MAX_OUTPUT_LENGTH)));
+  stderr.on('data', (text: string) => {
+    errors = (errors + text).slice(-MAX_OUTPUT_LENGTH);
+  });
   const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
   const result = await execInPod(access, pod, { container, command, stderr, signal }).catch((error: unknown) => {
     throw signal.aborted ? new Error(`timed out after ${formatDuration(timeoutMs)}`) : error;

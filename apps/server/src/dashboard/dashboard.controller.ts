@@ -1,6 +1,6 @@
 import { Controller } from '@nestjs/common';
 import { type DashboardState } from '#dashboard-access';
-import { delay, systemClock, UserError } from '#machinery';
+import { pollUntil, systemClock, UserError } from '#machinery';
 import { CallerSignal, Operation } from '../api/operation';
 import { LocalServer } from '../machine/local-server';
 import { askServer, NoResponseError } from '../machine/supervisor-client';
@@ -38,11 +38,12 @@ export class DashboardController {
     const { self, config } = this.local;
     const publicUrl = config.environmentOf('dashboard')['PUBLIC_URL'];
     this.services.request('dashboard');
-    for (const deadline = systemClock.monotonic() + WAIT_MS; ; await delay(systemClock, POLL_MS, signal)) {
-      const { url, error } = this.services.report().dashboard ?? {};
-      if (error !== undefined) throw new UserError(`the dashboard does not start on ${self.name}: ${error}`);
-      const isReady = url !== undefined;
-      if (isReady || systemClock.monotonic() > deadline) return { server: self.address, isReady, publicUrl };
-    }
+    const url = await pollUntil(systemClock, { timeoutMs: WAIT_MS, intervalMs: POLL_MS, signal }, () => {
+      const report = this.services.report().dashboard;
+      if (report?.error !== undefined)
+        throw new UserError(`the dashboard does not start on ${self.name}: ${report.error}`);
+      return report?.url;
+    });
+    return { server: self.address, isReady: url !== undefined, publicUrl };
   }
 }

@@ -10,7 +10,7 @@ import {
   type ServerDirectory,
   serverDirectory,
 } from '#cluster';
-import { delay, errorMessage, ignoring, systemClock, UserError } from '#machinery';
+import { errorMessage, ignoring, pollUntil, systemClock, UserError } from '#machinery';
 import {
   beginRotation,
   bundleDigest,
@@ -133,14 +133,17 @@ class RotatedServers implements RotatedCluster {
   }
 
   private async retry<T>(attempt: () => Promise<T>): Promise<T> {
-    const deadline = systemClock.monotonic() + this.timeoutMs;
-    for (; ; await delay(systemClock, POLL_MS)) {
+    let failure: unknown;
+    const success = await pollUntil(systemClock, { timeoutMs: this.timeoutMs, intervalMs: POLL_MS }, async () => {
       try {
-        return await attempt();
+        return { value: await attempt() };
       } catch (error) {
-        if (systemClock.monotonic() > deadline) throw error;
+        failure = error;
+        return undefined;
       }
-    }
+    });
+    if (success === undefined) throw failure;
+    return success.value;
   }
 }
 

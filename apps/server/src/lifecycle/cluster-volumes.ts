@@ -2,12 +2,12 @@ import { type PersistentVolume, type PersistentVolumeClaim, type Pod, resources 
 import { type ObjectClient } from '#client';
 import {
   type DeepReadonly,
-  delay,
   errorMessage,
   ignoring,
   isConditionTrue,
   type ObjectKey,
   objectKey,
+  pollUntil,
   systemClock,
   UserError,
 } from '#machinery';
@@ -59,13 +59,12 @@ export async function readReadiness(client: ObjectClient): Promise<(node: string
 
 /** @param check returns what has not happened yet, or undefined. @throws UserError with its last result */
 export async function waitUntil(limitMs: number, check: () => Promise<string | undefined>): Promise<void> {
-  const deadline = systemClock.monotonic() + limitMs;
-  for (;;) {
-    const missing = await check();
-    if (missing === undefined) return;
-    if (systemClock.monotonic() > deadline) throw new UserError(missing);
-    await delay(systemClock, POLL_MS);
-  }
+  let missing: string | undefined;
+  await pollUntil(systemClock, { timeoutMs: limitMs, intervalMs: POLL_MS }, async () => {
+    missing = await check();
+    return missing === undefined;
+  });
+  if (missing !== undefined) throw new UserError(missing);
 }
 
 export async function listClaimUsers(client: ObjectClient, key: ObjectKey): Promise<DeepReadonly<Pod>[]> {

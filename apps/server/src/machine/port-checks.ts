@@ -55,9 +55,9 @@ export async function unreachablePorts(host: string, ports: readonly number[]): 
     ports.map(async (port) => {
       const socket = connect({ host, port, timeout: CONNECT_MS });
       socket.once('timeout', () => socket.destroy(new Error(`timed out after ${CONNECT_MS / 1000} s`)));
-      await once(socket, 'connect').catch(
-        (error: NodeJS.ErrnoException) => (failures[port] = error.code ?? errorMessage(error)),
-      );
+      await once(socket, 'connect').catch((error: NodeJS.ErrnoException) => {
+        failures[port] = error.code ?? errorMessage(error);
+      });
       socket.destroy();
     }),
   );

@@ -1,6 +1,6 @@
 import { type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { ApiError, controllerOf, type DeepReadonly, delay, systemClock, UserError } from '#machinery';
+import { ApiError, controllerOf, type DeepReadonly, pollUntil, systemClock, UserError } from '#machinery';
 
 const POLL_MS = 500;
 
@@ -20,18 +20,18 @@ export async function drain(
   if (nodes.length === 0) return;
   await cordon(client, name, true);
   try {
-    const deadline = systemClock.monotonic() + timeoutMs;
-    for (;;) {
+    let reasons: string[] = [];
+    const isEmpty = await pollUntil(systemClock, { timeoutMs, intervalMs: POLL_MS, signal }, async () => {
       const { items } = await client.list(resources.pods, { fieldSelector: `spec.nodeName=${name}` });
       const pods = items.filter((pod) => controllerOf(pod)?.kind !== 'DaemonSet');
-      if (pods.length === 0) return await afterwards();
-      const reasons: string[] = [];
+      reasons = [];
       for (const pod of pods)
         reasons.push(`${pod.metadata?.namespace}/${pod.metadata?.name}: ${await evict(client, pod)}`);
-      if (systemClock.monotonic() > deadline)
-        throw new UserError(`${name} stays in the cluster, because pods are left on it:\n  ${reasons.join('\n  ')}`);
-      await delay(systemClock, POLL_MS, signal);
-    }
+      return pods.length === 0;
+    });
+    if (!isEmpty)
+      throw new UserError(`${name} stays in the cluster, because pods are left on it:\n  ${reasons.join('\n  ')}`);
+    await afterwards();
   } catch (error) {
     await cordon(client, name, nodes[0]?.spec?.unschedulable ?? false);
     throw error;

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { compareVersions, type ServerAddress, serverPorts, version } from '#cluster';
-import { delay, systemClock, UserError } from '#machinery';
+import { delay, pollUntil, systemClock, UserError } from '#machinery';
 import { formatBootstrapToken, publicKeyPin } from '#pki';
 import { clusterPorts, unreachablePorts } from '../machine/port-checks';
 import { askWithTls, NoResponseError } from '../machine/supervisor-client';
@@ -133,12 +133,12 @@ export class JoinClient {
 
   /** Waits for the joins of other machines, since the store takes one at a time. */
   async admit(self: ServerAddress, signal: AbortSignal): Promise<NonNullable<Admission>> {
-    const deadline = systemClock.monotonic() + QUEUE_MS;
-    while (systemClock.monotonic() < deadline) {
-      const admission = await this.ask<Admission>('admit', self);
-      if (admission !== null) return admission;
-      await delay(systemClock, 1_000, signal);
-    }
+    const admission = await pollUntil(
+      systemClock,
+      { timeoutMs: QUEUE_MS, intervalMs: 1_000, signal },
+      async () => (await this.ask<Admission>('admit', self)) ?? undefined,
+    );
+    if (admission !== undefined) return admission;
     throw new UserError('another server has not completed its join; nestor status on a server shows it');
   }
 

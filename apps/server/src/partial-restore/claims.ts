@@ -4,13 +4,13 @@ import { type PersistentVolume, type PersistentVolumeClaim, type Pod, resources 
 import { type ObjectClient } from '#client';
 import {
   type DeepReadonly,
-  delay,
   errorMessage,
   formatBytes,
   ignoring,
   isConditionTrue,
   keyOf,
   objectKey,
+  pollUntil,
   systemClock,
   UserError,
 } from '#machinery';
@@ -254,14 +254,11 @@ export class ClaimRestorer {
     problem: string,
     isDone: (found?: DeepReadonly<PersistentVolumeClaim>) => boolean,
   ): Promise<void> {
-    const deadline = systemClock.monotonic() + WAIT_MS;
-    while (!isDone(await this.readClaim(claim))) {
-      if (systemClock.monotonic() > deadline)
-        throw new UserError(
-          `the claim ${claim.name} ${problem} after ${WAIT_MS / 1000} s; see kubectl describe pvc -n ${claim.namespace} ${claim.name}`,
-        );
-      await delay(systemClock, 100);
-    }
+    const polling = { timeoutMs: WAIT_MS, intervalMs: 100 };
+    if (!(await pollUntil(systemClock, polling, async () => isDone(await this.readClaim(claim)))))
+      throw new UserError(
+        `the claim ${claim.name} ${problem} after ${WAIT_MS / 1000} s; see kubectl describe pvc -n ${claim.namespace} ${claim.name}`,
+      );
   }
 
   private async patchVolume(name: string, patch: PersistentVolume): Promise<void> {

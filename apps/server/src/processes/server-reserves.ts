@@ -31,10 +31,12 @@ export class ServerReserves implements OnApplicationBootstrap {
   }
 
   private async keepDiskReserve(): Promise<void> {
-    for (let reported = ''; !this.lifetime.signal.aborted; await this.lifetime.pause(REFILL_MS)) {
+    let reported = '';
+    while (!this.lifetime.signal.aborted) {
       const failure = await this.fillDiskReserve().then(() => '', errorMessage);
       if (failure !== '' && failure !== reported) this.logger.warn(`cannot reserve disk space: ${failure}`);
       reported = failure;
+      await this.lifetime.pause(REFILL_MS);
     }
   }
 

@@ -1,4 +1,4 @@
-import { delay, errorMessage, UserError } from '#machinery';
+import { errorMessage, pollUntil, UserError } from '#machinery';
 import {
   collectProblems,
   type RestartedCluster,
@@ -58,9 +58,12 @@ export async function rollingChange(cluster: ConfiguredCluster, options: Restart
 
 /** A command that was killed may have left a server in the middle of its restart. The next request reports one that stays down. */
 async function waitForRestart(cluster: ConfiguredCluster, { clock, signal }: RestartOptions): Promise<void> {
-  const deadline = clock.monotonic() + RESTART_MS;
   const findSilent = () => collectProblems(cluster.servers, (server) => cluster.isChanging(server).then(() => []));
-  while ((await findSilent()).length > 0 && clock.monotonic() < deadline) await delay(clock, POLL_MS, signal);
+  await pollUntil(
+    clock,
+    { timeoutMs: RESTART_MS, intervalMs: POLL_MS, signal },
+    async () => (await findSilent()).length === 0,
+  );
 }
 
 /** Gives the servers the values from before an unfinished change. A server that fails does not stop the others. @throws UserError */

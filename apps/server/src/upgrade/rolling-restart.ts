@@ -85,13 +85,16 @@ export async function waitUntilHealthy(
   { clock, timeoutMs, signal }: RestartOptions,
 ): Promise<void> {
   const deadline = clock.monotonic() + timeoutMs;
-  for (let healthySince: number | undefined; ; await delay(clock, POLL_MS, signal)) {
+  let healthySince: number | undefined;
+  // Not `pollUntil`: a server that became healthy in time may complete `stableMs` after the deadline.
+  for (;;) {
     const problems = await check();
     const now = clock.monotonic();
     healthySince = problems.length === 0 ? (healthySince ?? now) : undefined;
     if (healthySince !== undefined && now - healthySince >= stableMs) return;
     if (healthySince === undefined && now >= deadline)
       throw new UserError(`not healthy after ${timeoutMs / 1000} s:\n  ${problems.join('\n  ')}`);
+    await delay(clock, POLL_MS, signal);
   }
 }
 

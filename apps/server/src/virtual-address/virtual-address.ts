@@ -87,27 +87,30 @@ export class VirtualAddress implements OnApplicationBootstrap {
   /** Follows the health of the ingress, and replaces the API client when the certificates change. */
   private async followServer(): Promise<void> {
     const { directory, self, config } = this.local;
-    for (let loaded; !this.lifetime.signal.aborted; await this.lifetime.pause(CHECK_MS)) {
+    let loaded: ReturnType<typeof gatewayTls> | undefined;
+    while (!this.lifetime.signal.aborted) {
       try {
         this.isIngressReady = !config.options.ingress || (await checkHealth('ingress')) === undefined;
         const tls = gatewayTls(directory, 'kubelet-client');
-        if (jsonEquals(tls, loaded)) continue;
-        const previous = this.client;
-        this.client = createHttpClient({
-          server: `https://${self.address}:${config.options.port}`,
-          ca: tls.caPem,
-          cert: tls.certificatePem,
-          key: tls.keyPem,
-          deadlineMs: config.options.virtualAddressRenewDeadline,
-          userAgent: 'nestor-server/v1.36.2',
-          clock,
-          random: Math.random,
-        });
-        loaded = tls;
-        await previous?.close();
+        if (!jsonEquals(tls, loaded)) {
+          const previous = this.client;
+          this.client = createHttpClient({
+            server: `https://${self.address}:${config.options.port}`,
+            ca: tls.caPem,
+            cert: tls.certificatePem,
+            key: tls.keyPem,
+            deadlineMs: config.options.virtualAddressRenewDeadline,
+            userAgent: 'nestor-server/v1.36.2',
+            clock,
+            random: Math.random,
+          });
+          loaded = tls;
+          await previous?.close();
+        }
       } catch (error) {
         this.fail(error);
       }
+      await this.lifetime.pause(CHECK_MS);
     }
   }
 

@@ -41,12 +41,14 @@ export class Housekeeper implements OnApplicationBootstrap {
   ) {}
 
   onApplicationBootstrap(): void {
-    const repeat = async (task: 'makeRoom' | 'verify'): Promise<void> => {
-      for (; !this.lifetime.signal.aborted; await this.lifetime.pause(PAUSE_MS))
-        if (this.pool.open) this.errors[task] = await this[task](this.pool.open).then(() => undefined, errorMessage);
+    const repeat = async (task: 'makeRoom' | 'verify', run: (pool: OpenPool) => Promise<void>): Promise<void> => {
+      while (!this.lifetime.signal.aborted) {
+        if (this.pool.open) this.errors[task] = await run(this.pool.open).then(() => undefined, errorMessage);
+        await this.lifetime.pause(PAUSE_MS);
+      }
     };
-    this.lifetime.track(repeat('makeRoom'));
-    this.lifetime.track(repeat('verify'));
+    this.lifetime.track(repeat('makeRoom', (pool) => this.makeRoom(pool)));
+    this.lifetime.track(repeat('verify', (pool) => this.verify(pool)));
   }
 
   /**

@@ -20,7 +20,8 @@ export class Mounter {
   async mount(volume: string, target: string): Promise<void> {
     const { signal } = this.lifetime;
     const { copies, disk } = this.pool.require();
-    for (const deadline = systemClock.monotonic() + PATIENCE_MS; ;) {
+    const deadline = systemClock.monotonic() + PATIENCE_MS;
+    for (;;) {
       const seen = this.pool.passes.count;
       const reason = await copies.exclusively(async () => {
         const refusal = copies.whyNotMountable(volume);

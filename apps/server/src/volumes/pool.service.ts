@@ -72,7 +72,8 @@ export class PoolService implements OnApplicationBootstrap {
   }
 
   private async pass(isDue: boolean): Promise<void> {
-    const pool = (this.open ??= await this.mount());
+    this.open ??= await this.mount();
+    const pool = this.open;
     const volumes = this.api.list?.();
     if (volumes === undefined) return;
     await pool.copies.pass(new Map(volumes.map(({ metadata, spec }) => [metadata.name, spec])), isDue);

@@ -135,7 +135,8 @@ export class StandbyService implements OnApplicationBootstrap {
     };
     const latest = (offers: readonly Offer[]): number => Math.max(...offers.map(({ asOf }) => asOf));
     this.primaries.set(name, primary);
-    for (let pass = -1; !signal.aborted && this.wantedPrimaries().has(name); this.changes.tick()) {
+    let pass = -1;
+    while (!signal.aborted && this.wantedPrimaries().has(name)) {
       try {
         const list = await askServer<OfferList>(
           this.local.directory,
@@ -163,6 +164,7 @@ export class StandbyService implements OnApplicationBootstrap {
         }
         await this.lifetime.pause(RETRY_MS);
       }
+      this.changes.tick();
     }
     primary.transfers.abort(new Error(`${name} is no longer followed`));
     this.primaries.delete(name);
@@ -183,12 +185,16 @@ export class StandbyService implements OnApplicationBootstrap {
     const latest = (): Offer | undefined => primary.offers.find((offer) => namesIn(offer).join() === names.join());
     for (const name of names) this.busy.add(name);
     try {
-      for (let done: Offer | undefined; latest() !== done; this.changes.tick()) {
+      let done: Offer | undefined;
+      while (latest() !== done) {
         const isFull = names.some((name) => this.basesOf(name).length === 0);
-        await this.slots[isFull ? 'fullCopies' : 'increments'].run(
-          async () => (done = latest()) && this.fetch(primary, done),
-        );
+        await this.slots[isFull ? 'fullCopies' : 'increments'].run(async () => {
+          // A later offer may have arrived during the wait for a slot.
+          done = latest();
+          if (done !== undefined) await this.fetch(primary, done);
+        });
         for (const name of names) this.failures.delete(name);
+        this.changes.tick();
       }
     } catch (error) {
       // A transfer that was ended on purpose must not delay the one from the next primary.

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { peerUrl, readKnownServers, type ServerAddress } from '#cluster';
 import { writeFileAtomically } from '#host';
-import { delay, errorMessage, systemClock, UserError } from '#machinery';
+import { errorMessage, pollUntil, systemClock, UserError } from '#machinery';
 import { type Dialog } from '#terminal';
 import { type LocalServer, updateIdentity } from '../../machine/local-server';
 import { replacedStore, setStoreAside } from '../../machine/store-files';
@@ -77,8 +77,8 @@ async function replaceMember(dialog: Dialog, local: LocalServer, plan: ReplaceSt
 }
 
 async function addLearner({ say }: Dialog, members: Members, address: string): Promise<void> {
-  const deadline = systemClock.monotonic() + QUEUE_MS;
-  for (let attempt = 1; ; attempt++) {
+  let failure: UserError | undefined;
+  const isAdded = await pollUntil(systemClock, { timeoutMs: QUEUE_MS, intervalMs: RETRY_MS }, async () => {
     try {
       const learner = (await members.list()).find(({ isLearner }) => isLearner);
       if (learner === undefined) await members.operate((operator) => operator.memberAdd([peerUrl(address)], true));
@@ -86,13 +86,15 @@ async function addLearner({ say }: Dialog, members: Members, address: string): P
         throw new UserError(
           `${learner.address} is joining; if it has given up, run nestor server remove ${learner.address}`,
         );
-      return;
+      return true;
     } catch (error) {
-      if (!(error instanceof UserError) || systemClock.monotonic() > deadline) throw error;
-      if (attempt === 1) say(`  waiting: ${errorMessage(error)}`);
-      await delay(systemClock, RETRY_MS);
+      if (!(error instanceof UserError)) throw error;
+      if (failure === undefined) say(`  waiting: ${errorMessage(error)}`);
+      failure = error;
+      return false;
     }
-  }
+  });
+  if (!isAdded) throw failure;
 }
 
 function writeServers({ directory, self }: LocalServer, servers: readonly ServerAddress[]): Promise<void> {

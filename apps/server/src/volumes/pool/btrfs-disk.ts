@@ -28,7 +28,10 @@ export class BtrfsDisk implements Disk {
 
   async list(): Promise<Inventory> {
     const inventory = new Map<string, Map<string, MeasuredSubvolume>>();
-    if (pathsIn(this.path()).length === 0) return (this.inventory = inventory);
+    if (pathsIn(this.path()).length === 0) {
+      this.inventory = inventory;
+      return inventory;
+    }
     const quotas = await this.readQuotas();
     const lines = (await btrfs('subvolume', 'list', '-c', this.root)).matchAll(
       /^ID (\d+) gen (\d+) cgen (\d+) .*? path (.*)$/gm,
@@ -54,7 +57,8 @@ export class BtrfsDisk implements Disk {
     // Older kernels keep the quota groups of deleted subvolumes. Newer ones may be faster than this command.
     for (const [id, [usedBytes]] of quotas)
       if (usedBytes === 0) await tryProgram('btrfs', ['qgroup', 'destroy', `0/${id}`, this.root]);
-    return (this.inventory = inventory);
+    this.inventory = inventory;
+    return inventory;
   }
 
   async mounted(): Promise<ReadonlySet<string>> {
