@@ -55,5 +55,5 @@ export { createWatchInformerFactory } from './src/watch-informer-factory';
 export { type TemporaryWatches, type Watches } from './src/watches';
 export { writeStatus } from './src/write-status';
 export { WorkQueue } from './src/work-queue';
-export { Supervisor } from './src/supervisor';
+export { LoopSupervisor } from './src/supervisor';
 export { type CacheSelector, cacheSelectorOf } from './src/watch-informer';

@@ -26,7 +26,7 @@ import { type TlsOptions } from './machine/supervisor-client';
 import { checkLineage } from './membership/lineage';
 import { SupersededModule } from './membership/superseded.module';
 import { OptionalServices } from './processes/optional-services';
-import { Supervisor } from './processes/supervisor';
+import { ServerSupervisor } from './processes/supervisor';
 import { ServerModule } from './server.module';
 
 /** A supervisor in this process. */
@@ -79,7 +79,7 @@ export async function startServer(dataDir: string): Promise<RunningServer> {
     const actions = { stop, logs: () => services?.request('logs'), dashboard: () => services?.request('dashboard') };
     control = await ControlSocket.listen(directory.socket, report, actions);
     await listen(application, self.address);
-    if (!isSuperseded) application.get(Supervisor).start();
+    if (!isSuperseded) application.get(ServerSupervisor).start();
   } catch (error) {
     await close();
     throw error;

@@ -10,7 +10,7 @@ import { ControllerModule } from './injection';
 import { ReconcileTimeouts } from './reconcile-timeouts';
 import { type KeyReconciler, ReconcilerBinding, reconcilerOptions } from './reconciler';
 import { runReconciler } from './run-reconciler';
-import { Supervisor } from './supervisor';
+import { LoopSupervisor } from './supervisor';
 import { type Watches } from './watches';
 import { WorkQueue } from './work-queue';
 import { type WorkQueueMetrics, workQueueMetrics } from './work-queue-metrics';
@@ -53,7 +53,7 @@ export async function startController(options: ControllerOptions): Promise<Runni
     return { loop, reconciler: loop.binding.start(instance, dependencies.client) };
   });
 
-  const supervisor = new Supervisor(dependencies);
+  const supervisor = new LoopSupervisor(dependencies);
   const leading = dependencies.elector.run(async (signal, since) => {
     // With older caches the reconcilers would repeat writes of the previous leader.
     await untilAborted(informers.synced(since), signal);

@@ -1,10 +1,10 @@
 import { silentLogger } from '#telemetry';
 import { FakeClock } from '#testing';
-import { Supervisor } from './supervisor';
+import { LoopSupervisor } from './supervisor';
 
 it('restarts a loop that throws with growing delays, and reports it until it has recovered', async () => {
   const clock = new FakeClock();
-  const supervisor = new Supervisor({ clock, random: () => 1, logger: silentLogger() });
+  const supervisor = new LoopSupervisor({ clock, random: () => 1, logger: silentLogger() });
   const stopping = new AbortController();
   const runs: { at: number; signal: AbortSignal }[] = [];
   const start = clock.monotonic();

@@ -13,7 +13,7 @@ export interface SupervisorDependencies {
 }
 
 /** Runs loops that must not end, and starts one again with back-off if it throws. */
-export class Supervisor {
+export class LoopSupervisor {
   private readonly failures = new Map<string, string>();
 
   constructor(private readonly dependencies: SupervisorDependencies) {}

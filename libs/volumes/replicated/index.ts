@@ -46,7 +46,7 @@ export {
   historyOf,
   type Inventory,
   LIVE,
-  type Records,
+  type PoolRecords,
   type Subvolume,
 } from './src/node/records';
 export { type Offer, type SnapshotLists, VolumeCopies } from './src/node/volume-copies';

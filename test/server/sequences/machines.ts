@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ServerIdentity, serverPorts } from '#cluster';
-import { type Records } from '#volumes/replicated';
+import { type PoolRecords } from '#volumes/replicated';
 import { type HostCommand, ServersLab } from '../servers-lab';
 import { type Fault } from '../../standalone/simulation/steps';
 
@@ -36,7 +36,7 @@ export class Machines {
   }
 
   /** Empty unless the pool is mounted. */
-  records(host: string): Records {
+  records(host: string): PoolRecords {
     return this.readJson(host, 'pool/data/records.json') ?? {};
   }
 

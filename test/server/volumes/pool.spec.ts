@@ -15,8 +15,8 @@ import {
   type VolumeSpec,
 } from '#volumes/replicated';
 import { askServer, streamFromServer } from '../../../apps/server/src/machine/supervisor-client';
-import { Bandwidth } from '../../../apps/server/src/volumes/bandwidth';
-import { Housekeeper } from '../../../apps/server/src/volumes/housekeeper';
+import { ReplicationBandwidth } from '../../../apps/server/src/volumes/bandwidth';
+import { PoolHousekeeper } from '../../../apps/server/src/volumes/housekeeper';
 import { applyLimits } from '../../../apps/server/src/volumes/pool.service';
 import { receiveSnapshot, sendSnapshot } from '../../../apps/server/src/volumes/pool/btrfs';
 import { BtrfsDisk } from '../../../apps/server/src/volumes/pool/btrfs-disk';
@@ -45,7 +45,7 @@ describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
   const { signal } = new AbortController();
   const specs = new Map<string, VolumeSpec>();
   let [folder, directory, time] = ['', { root: '' }, 0];
-  let disk: BtrfsDisk, copies: VolumeCopies, housekeeper: Housekeeper;
+  let disk: BtrfsDisk, copies: VolumeCopies, housekeeper: PoolHousekeeper;
   const sh = (script: string): string =>
     execSync(`set -e; ${script}`, { cwd: folder, encoding: 'utf8', stdio: 'pipe' });
   const history = (name: string): readonly string[] => copies.statusOf(name)!.history!;
@@ -74,10 +74,10 @@ describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
     disk = new BtrfsDisk(realpathSync(poolPaths(directory).data));
     copies = new VolumeCopies('a', {}, disk, { now: () => time });
     const local = { directory, config: { options: { volumeRebuildRate: 1000 } } } as never;
-    housekeeper = new Housekeeper(
+    housekeeper = new PoolHousekeeper(
       local,
       {} as never,
-      new Bandwidth(local),
+      new ReplicationBandwidth(local),
       { signal } as never,
       { warn() {}, error() {} } as never,
     );

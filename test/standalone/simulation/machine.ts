@@ -6,9 +6,9 @@ import {
   LIVE,
   migratedPrefix,
   type Offer,
-  type SnapshotLists,
-  type Records,
+  type PoolRecords,
   type ReplicatedVolume,
+  type SnapshotLists,
   type Subvolume,
   VolumeCopies,
   type VolumePool,
@@ -64,7 +64,7 @@ export class Machine<C extends Api> implements Disk {
   isSuperseded = false;
 
   subvolumes = new Map<string, Map<string, StoredSubvolume>>();
-  saved: Records = {};
+  saved: PoolRecords = {};
   localVolumes = new Map<string, LocalVolume>();
   localRecords: LocalRecords = {};
   copies!: VolumeCopies;
@@ -215,9 +215,9 @@ export class Machine<C extends Api> implements Disk {
     }
   }
 
-  async save(records: Records) {
+  async save(records: PoolRecords) {
     this.needSpace();
-    this.saved = JSON.parse(JSON.stringify(records)) as Records;
+    this.saved = JSON.parse(JSON.stringify(records)) as PoolRecords;
     for (const [volume, { snapshots, hasLive }] of Object.entries(records)) {
       for (const [name, subvolume] of this.subvolumes.get(volume) ?? [])
         subvolume.isRecorded ||= name === LIVE ? hasLive : snapshots.includes(name);

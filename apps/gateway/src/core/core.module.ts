@@ -1,7 +1,7 @@
 import { type DynamicModule, Global, Module } from '@nestjs/common';
 import { type Bus, createInProcessBus } from '#bus';
 import { createBusClient, type ObjectClient } from '#client';
-import { type LeaderElector, Supervisor } from '#controller';
+import { type LeaderElector, LoopSupervisor } from '#controller';
 import { type Clock } from '#machinery';
 import { type KeyValueStore } from '#store';
 import { type Logger } from '#telemetry';
@@ -40,7 +40,7 @@ export class CoreModule {
       { provide: LOOPBACK, useValue: loopback },
       { provide: CLIENT, useValue: client },
       { provide: ELECTOR, useValue: publisherElector(client) },
-      { provide: Supervisor, useValue: new Supervisor({ clock, random, logger }) },
+      { provide: LoopSupervisor, useValue: new LoopSupervisor({ clock, random, logger }) },
       CacheFeed,
       ResourceTable,
       GatewayMetrics,

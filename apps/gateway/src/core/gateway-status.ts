@@ -1,5 +1,5 @@
 import { Injectable } from '@nestjs/common';
-import { Supervisor } from '#controller';
+import { LoopSupervisor } from '#controller';
 import { CacheFeed } from './cache/cache-feed';
 
 /** State of the running gateway that several modules need. */
@@ -12,7 +12,7 @@ export class GatewayStatus {
 
   constructor(
     private readonly feed: CacheFeed,
-    private readonly supervisor: Supervisor,
+    private readonly supervisor: LoopSupervisor,
   ) {}
 
   /** Why the watch caches are outdated, or their events are not published. */

@@ -4,11 +4,11 @@ import { AcmeKeys } from './acme-keys';
 import { CertificateReconciler } from './certificate.reconciler';
 import { ChallengeResponder } from './challenge-responder';
 import { Issuer } from './issuer';
-import { Records } from './records';
+import { AcmeRecords } from './records';
 
 /** The ingress with certificates by ACME. */
 @Module({
   imports: [IngressModule],
-  providers: [Records, AcmeKeys, ChallengeResponder, Issuer, CertificateReconciler],
+  providers: [AcmeRecords, AcmeKeys, ChallengeResponder, Issuer, CertificateReconciler],
 })
 export class AcmeModule {}

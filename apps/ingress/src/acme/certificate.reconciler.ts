@@ -18,7 +18,7 @@ import { type AcmeIngressConfig } from '../config';
 import { type RoutedObjects, RoutingService } from '../controller/routing.service';
 import { collectDemands, type Demand } from './demands';
 import { Issuer } from './issuer';
-import { type OpenRecord, Records, secretKey } from './records';
+import { AcmeRecords, type OpenRecord, secretKey } from './records';
 import { afterFailure, AttemptError, countIssuance, endOfLimits, findPause, hourMs, needsOrder } from './schedule';
 import {
   buildSecret,
@@ -42,7 +42,7 @@ export class CertificateReconciler implements KeyReconciler {
   private readonly warnings = new Map<string, { readonly text: string; readonly time: number }>();
 
   constructor(
-    private readonly records: Records,
+    private readonly records: AcmeRecords,
     private readonly issuer: Issuer,
     @InjectClient() private readonly client: ObjectClient,
     @InjectRecorder('ingress') private readonly recorder: EventRecorder,

@@ -7,7 +7,7 @@ import { RoutingService } from '../controller/routing.service';
 import { type LocalResponse } from '../proxy/local-response';
 import { httpsPort } from '../rules/ports';
 import { challengePath, type Route, type RoutingTable, type VirtualHost } from '../table/routing-table';
-import { Records, secretKey } from './records';
+import { AcmeRecords, secretKey } from './records';
 
 const byChallengedHost = 'acme/host';
 
@@ -15,7 +15,7 @@ const byChallengedHost = 'acme/host';
 @Injectable()
 export class ChallengeResponder {
   constructor(
-    private readonly records: Records,
+    private readonly records: AcmeRecords,
     @InjectConfig() private readonly config: AcmeIngressConfig,
     routing: RoutingService,
   ) {

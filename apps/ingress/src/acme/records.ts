@@ -61,7 +61,7 @@ export class OpenRecord {
 
 /** Reads and writes the AcmeCertificates. */
 @Injectable()
-export class Records implements OnApplicationShutdown {
+export class AcmeRecords implements OnApplicationShutdown {
   readonly informer: Informer<AcmeCertificate>;
   private readonly informers: InformerFactory;
   private readonly client: ObjectClient;

@@ -30,7 +30,7 @@ import {
   type MalformedObject,
 } from '../volume-objects/list-objects';
 import { askServer } from '../machine/supervisor-client';
-import { Members } from '../membership/members';
+import { ServerMembers } from '../membership/members';
 import { restoredServerAnnotation } from '../membership/protocol';
 import { type ServerStatus } from '../processes/server-status';
 import { readClaimFacts } from '../unclaimed/read-claim-facts';
@@ -99,7 +99,7 @@ export async function observeCluster(directory: ServerDirectory): Promise<Observ
   const [servers, members, list, api] = await Promise.all([
     Promise.all(known.map((server) => readServer(directory, server))),
     Promise.all(known.map(readMember)),
-    attempt(() => new Members(directory, () => known).list()),
+    attempt(() => new ServerMembers(directory, () => known).list()),
     attempt(() => readApi(directory, known)),
   ]);
   return {

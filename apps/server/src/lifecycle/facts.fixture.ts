@@ -1,7 +1,7 @@
 import { type Recovery } from '#cluster';
 import {
   type CopyStatus,
-  type Records,
+  type PoolRecords,
   type ReplicatedVolume,
   snapshotName,
   type VolumePool,
@@ -35,7 +35,7 @@ export function peer(name: string, fields: Partial<Peer> = {}): Peer {
   return { ...server(name), isServing: false, state: 'some state', ...fields };
 }
 
-export function record(fields: Partial<Records[string]> = {}): Records[string] {
+export function record(fields: Partial<PoolRecords[string]> = {}): PoolRecords[string] {
   return {
     generation: 1,
     generationId: '',

@@ -1,5 +1,5 @@
 import { type ServerAddress } from '#cluster';
-import { type Records } from '#volumes/replicated';
+import { type PoolRecords } from '#volumes/replicated';
 import { type Lineage } from '../membership/lineage';
 import { type Refusal, refuse } from './outcome';
 
@@ -29,7 +29,7 @@ export interface Peer extends ServerAddress {
   /** Absent if neither its store member nor its supervisor reports it. */
   readonly store?: LogPosition;
   /** The on-disk state of the peer's replicated volumes. Only `recover` requests it; undefined also if that request fails. */
-  readonly records?: Readonly<Records>;
+  readonly records?: Readonly<PoolRecords>;
   /** Its store member has a leader, and so a majority. */
   readonly isServing: boolean;
   /** For messages. */

@@ -11,11 +11,11 @@ import {
 } from '#cluster';
 import { errorMessage, isConditionTrue, systemClock, UserError } from '#machinery';
 import { connectOperator, type MemberStatus, StoreError } from '#store';
-import { type Records } from '#volumes/replicated';
+import { type PoolRecords } from '#volumes/replicated';
 import { listPools, listReplicatedVolumes } from '../volume-objects/list-objects';
 import { type LocalServer } from '../machine/local-server';
 import { askLineage, compareRecoveries } from '../membership/lineage';
-import { Members } from '../membership/members';
+import { ServerMembers } from '../membership/members';
 import { poolPaths, readRecords } from '../volumes/pool/pool-files';
 import { type MemberFacts, type Peer } from './store-facts';
 import { type VolumeFacts } from './volume-facts';
@@ -64,7 +64,7 @@ export async function surveyMembers(
   directory: ServerDirectory,
   servers: readonly ServerAddress[],
 ): Promise<MemberFacts[]> {
-  const members = new Members(directory, () => servers);
+  const members = new ServerMembers(directory, () => servers);
   return Promise.all((await members.list()).map(async (member) => ({ ...member, isUp: await members.isUp(member) })));
 }
 
@@ -83,7 +83,7 @@ export async function surveyVolumes(client: ObjectClient): Promise<VolumeFacts> 
 }
 
 /** @returns the copies in this server's pool, or why they cannot be read */
-export async function readPool(directory: ServerDirectory, isDryRun: boolean): Promise<Records | string> {
+export async function readPool(directory: ServerDirectory, isDryRun: boolean): Promise<PoolRecords | string> {
   const { data, image } = poolPaths(directory);
   if (isDryRun && existsSync(image) && !existsSync(data)) return `a dry run does not mount ${image}`;
   return readRecords(directory).catch(errorMessage);

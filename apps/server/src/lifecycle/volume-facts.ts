@@ -6,7 +6,7 @@ import {
   isPrimaryLost,
   isSameGeneration,
   missingSnapshots,
-  type Records,
+  type PoolRecords,
   type ReplicatedVolume,
   type VolumePool,
 } from '#volumes/replicated';
@@ -107,7 +107,10 @@ function listIntactCopies(volume: ReplicatedVolume, { readyNodes }: VolumeFacts)
 }
 
 /** The volumes that have data in a server's pool, by their claims if the records know those. Empty if the pool cannot be read. */
-export function listRoles(records: Readonly<Records> | string, self: string): Record<'primary' | 'standby', string[]> {
+export function listRoles(
+  records: Readonly<PoolRecords> | string,
+  self: string,
+): Record<'primary' | 'standby', string[]> {
   const roles: Record<'primary' | 'standby', string[]> = { primary: [], standby: [] };
   for (const [volume, { owner, primary, hasLive, current }] of Object.entries(
     typeof records === 'string' ? {} : records,
@@ -116,6 +119,6 @@ export function listRoles(records: Readonly<Records> | string, self: string): Re
   return roles;
 }
 
-export function describeUnreadPool(records: Readonly<Records> | string): string[] {
+export function describeUnreadPool(records: Readonly<PoolRecords> | string): string[] {
   return typeof records === 'string' ? [`which replicated volumes this server has: ${records}`] : [];
 }

@@ -15,7 +15,7 @@ import { clusterPorts, unreachablePorts } from '../machine/port-checks';
 import { ServerStore } from '../machine/server-store';
 import { askServer } from '../machine/supervisor-client';
 import { verifyCredential } from './join-token';
-import { Members, type ServerMember } from './members';
+import { type ServerMember, ServerMembers } from './members';
 import {
   type Admission,
   type Applicant,
@@ -31,12 +31,12 @@ const DATAGRAMS = 3;
 
 /** The cluster's side of a join (`protocol.ts`). Every method checks the token. */
 @Injectable()
-export class Admissions {
+export class ServerAdmissions {
   private readonly changes = new Semaphore(1);
 
   constructor(
     private readonly local: LocalServer,
-    private readonly members: Members,
+    private readonly members: ServerMembers,
     private readonly store: ServerStore,
     private readonly lifetime: Lifetime,
     @Inject(LOGGER) private readonly logger: Logger,

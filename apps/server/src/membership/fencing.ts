@@ -14,7 +14,7 @@ const DEGRADED_MS = 2_000;
 
 /** Exchanges lineages with the current and the former servers, and makes this server stand down if a recovery has left it out. */
 @Injectable()
-export class Fencing implements OnApplicationBootstrap {
+export class ServerFencing implements OnApplicationBootstrap {
   private responses: readonly (ServerAddress & Lineage)[] = [];
 
   constructor(

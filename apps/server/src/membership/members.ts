@@ -12,7 +12,7 @@ const RETRY_MS = 500;
 const ENDPOINT_REMOVAL_MS = 5_000;
 
 /** Reads and changes the members of the store, through the first of the servers that responds. Rejects with UserError. */
-export class Members {
+export class ServerMembers {
   constructor(
     private readonly directory: ServerDirectory,
     private readonly servers: () => readonly ServerAddress[],

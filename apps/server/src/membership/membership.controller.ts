@@ -2,29 +2,29 @@ import { Body, Controller } from '@nestjs/common';
 import { gatewayTls, version } from '#cluster';
 import { systemClock } from '#machinery';
 import { publicKeyPin } from '#pki';
-import { type Records } from '#volumes/replicated';
+import { type PoolRecords } from '#volumes/replicated';
 import { Operation } from '../api/operation';
 import { LocalServer } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
 import { ServerStore } from '../machine/server-store';
 import { readRecords } from '../volumes/pool/pool-files';
-import { Admissions } from './admission';
-import { Fencing } from './fencing';
+import { ServerAdmissions } from './admission';
+import { ServerFencing } from './fencing';
 import { formatJoinToken, issueCredential } from './join-token';
 import { type Lineage, type LogEnd, readLogEnd } from './lineage';
 import { OwnMembership } from './own-membership';
 import { type Admission, type Hello, type Invitation, type ProbeResult } from './protocol';
 
-/** A machine that joins has no certificate yet. `Admissions` checks the token in its requests. */
+/** A machine that joins has no certificate yet. `ServerAdmissions` checks the token in its requests. */
 @Controller('membership')
 export class MembershipController {
   constructor(
     private readonly local: LocalServer,
     private readonly servers: ServerList,
     private readonly store: ServerStore,
-    private readonly admissions: Admissions,
+    private readonly admissions: ServerAdmissions,
     private readonly membership: OwnMembership,
-    private readonly fencing: Fencing,
+    private readonly fencing: ServerFencing,
   ) {}
 
   @Operation('hello', 'anybody')
@@ -73,7 +73,7 @@ export class MembershipController {
 
   /** The on-disk state of this server's replicated volumes. `nestor server recover` compares it to find missed failovers. */
   @Operation('copies')
-  copies(): Promise<Records> {
+  copies(): Promise<PoolRecords> {
     return readRecords(this.local.directory);
   }
 

@@ -2,10 +2,10 @@ import { Module } from '@nestjs/common';
 import { LocalServer } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
 import { ProcessesModule } from '../processes/processes.module';
-import { Admissions } from './admission';
-import { Fencing } from './fencing';
+import { ServerAdmissions } from './admission';
+import { ServerFencing } from './fencing';
 import { FormerServers } from './former-servers';
-import { Members } from './members';
+import { ServerMembers } from './members';
 import { MembershipController } from './membership.controller';
 import { OwnMembership } from './own-membership';
 
@@ -13,15 +13,16 @@ import { OwnMembership } from './own-membership';
   imports: [ProcessesModule],
   controllers: [MembershipController],
   providers: [
-    Admissions,
-    Fencing,
+    ServerAdmissions,
+    ServerFencing,
     FormerServers,
     OwnMembership,
     // Commands use this class too, without Nest.
     {
-      provide: Members,
+      provide: ServerMembers,
       inject: [LocalServer, ServerList],
-      useFactory: ({ directory }: LocalServer, servers: ServerList) => new Members(directory, () => servers.current()),
+      useFactory: ({ directory }: LocalServer, servers: ServerList) =>
+        new ServerMembers(directory, () => servers.current()),
     },
   ],
   exports: [OwnMembership],

@@ -8,8 +8,8 @@ import { LocalServer, LOGGER, type StatusSection, updateIdentity } from '../mach
 import { ServerList } from '../machine/server-list';
 import { findStoreDamage } from '../machine/store-files';
 import { ProcessGroup } from '../processes/process-group';
-import { Fencing } from './fencing';
-import { Members } from './members';
+import { ServerFencing } from './fencing';
+import { ServerMembers } from './members';
 
 const PROMOTION_RETRY_MS = 250;
 const REMOVAL_CHECK_MS = 10_000;
@@ -25,8 +25,8 @@ export class OwnMembership implements OnApplicationBootstrap {
   constructor(
     private readonly local: LocalServer,
     private readonly servers: ServerList,
-    private readonly members: Members,
-    private readonly fencing: Fencing,
+    private readonly members: ServerMembers,
+    private readonly fencing: ServerFencing,
     private readonly processes: ProcessGroup,
     private readonly lifetime: Lifetime,
     @Inject(LOGGER) private readonly logger: Logger,

@@ -26,7 +26,7 @@ import {
 import { checkPoolRoom, type ClusterVolume } from '../backup/cluster-volumes';
 import { listReplicatedVolumes } from '../volume-objects/list-objects';
 import { type BackupContents, type SavedVolume } from './backup-contents';
-import { type Machine, type Machines } from './machines';
+import { type Machine, type RestoreMachines } from './machines';
 import { type ClaimName, type Part, type Step } from './plan';
 
 /** On a restored PersistentVolume: the backup, the original volume, the claim and the machine. A repeated run finds its volume by it. */
@@ -51,7 +51,7 @@ export class ClaimRestorer {
 
   constructor(
     private readonly client: ObjectClient,
-    private readonly machines: Machines,
+    private readonly machines: RestoreMachines,
     private readonly contents: BackupContents,
     private readonly currentVolumes: readonly ClusterVolume[],
   ) {}

@@ -24,7 +24,7 @@ export interface Machine extends DiskReport {
 }
 
 /** Brings restored volumes from this server to their machines. */
-export class Machines {
+export class RestoreMachines {
   private readonly found = new Map<string, Promise<Machine>>();
 
   constructor(

@@ -15,7 +15,7 @@ import { type LocalServer } from '../machine/local-server';
 import { withClusterLock } from '../machine/store-lock';
 import { type BackupReader, readContents } from './backup-contents';
 import { checkUnused, ClaimRestorer, type ClaimStep, type Transfer } from './claims';
-import { Machines } from './machines';
+import { RestoreMachines } from './machines';
 import { CLAIMS, UPLOADED_IMAGES } from './object-rules';
 import { checkNamespace, describeObject, type Part, planObjects, type Step } from './plan';
 import { writeObjects } from './write-objects';
@@ -67,7 +67,7 @@ async function restore(
   const { unpacked } = stagingOf(server.directory);
   let advice = 'Nothing was changed.';
   try {
-    const machines = new Machines(server, client, signal);
+    const machines = new RestoreMachines(server, client, signal);
     await checkRequest(client, machines, await listClusterVolumes(server), request);
     const contents = await readContents(read, scratch, 'namespace' in part ? part.namespace : undefined);
     const claims = new ClaimRestorer(client, machines, contents, await listClusterVolumes(server));
@@ -119,7 +119,7 @@ async function restore(
 /** Refuses what can be refused without the backup, which may take hours to read. @throws UserError */
 async function checkRequest(
   client: ObjectClient,
-  machines: Machines,
+  machines: RestoreMachines,
   volumes: readonly ClusterVolume[],
   { part, toNode, overwrite }: RestoreRequest,
 ): Promise<void> {

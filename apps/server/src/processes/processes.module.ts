@@ -3,10 +3,10 @@ import { LogServiceHost } from './log-service-host';
 import { OptionalServices } from './optional-services';
 import { ProcessGroup } from './process-group';
 import { ServerReserves } from './server-reserves';
-import { Supervisor } from './supervisor';
+import { ServerSupervisor } from './supervisor';
 
 @Module({
-  providers: [LogServiceHost, OptionalServices, ProcessGroup, ServerReserves, Supervisor],
-  exports: [LogServiceHost, OptionalServices, ProcessGroup, Supervisor],
+  providers: [LogServiceHost, OptionalServices, ProcessGroup, ServerReserves, ServerSupervisor],
+  exports: [LogServiceHost, OptionalServices, ProcessGroup, ServerSupervisor],
 })
 export class ProcessesModule {}

@@ -14,7 +14,7 @@ const MAX_DEPENDENCY_MS = 180_000;
 
 /** Starts and stops the processes of one server in the order of their dependencies. */
 @Injectable()
-export class Supervisor implements OnModuleInit, OnApplicationShutdown {
+export class ServerSupervisor implements OnModuleInit, OnApplicationShutdown {
   private background: Promise<unknown> = Promise.resolve();
 
   constructor(

@@ -9,7 +9,7 @@ import { LocalServer, type StatusSection } from '../machine/local-server';
 import { OwnMembership } from '../membership/own-membership';
 import { OptionalServices } from '../processes/optional-services';
 import { serverStatus, type ServerStatus } from '../processes/server-status';
-import { Supervisor } from '../processes/supervisor';
+import { ServerSupervisor } from '../processes/supervisor';
 import { SettingsService } from '../settings/settings.service';
 import { VirtualAddress } from '../virtual-address/virtual-address';
 
@@ -17,7 +17,7 @@ import { VirtualAddress } from '../virtual-address/virtual-address';
 export class StatusController {
   constructor(
     private readonly local: LocalServer,
-    private readonly supervisor: Supervisor,
+    private readonly supervisor: ServerSupervisor,
     private readonly services: OptionalServices,
     private readonly membership: OwnMembership,
     private readonly backups: BackupService,

@@ -7,7 +7,7 @@ const BURST_MS = 50;
 
 /** One limit for everything that reads whole volumes on this server. */
 @Injectable()
-export class Bandwidth {
+export class ReplicationBandwidth {
   private freeAt = 0;
 
   constructor(private readonly local: LocalServer) {}

@@ -7,7 +7,7 @@ import { errorMessage } from '#machinery';
 import { NodeCapability, nodeService, registrationService, UsageUnit } from '#protocols/csi';
 import { replicated } from '#volumes/replicated';
 import { LocalServer } from '../machine/local-server';
-import { Mounter } from './mounter';
+import { VolumeMounter } from './mounter';
 import { PoolService } from './pool.service';
 
 /** The fields that this driver reads. Each request has some of them. */
@@ -26,7 +26,7 @@ export class CsiDriver implements OnApplicationBootstrap, OnApplicationShutdown 
   constructor(
     private readonly local: LocalServer,
     private readonly pool: PoolService,
-    private readonly mounter: Mounter,
+    private readonly mounter: VolumeMounter,
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {

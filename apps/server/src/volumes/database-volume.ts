@@ -13,7 +13,7 @@ import { LocalServer } from '../machine/local-server';
 import { LogsElsewhereError, LogServiceHost } from '../processes/log-service-host';
 import { OptionalServices } from '../processes/optional-services';
 import { failoverClass } from './install';
-import { isMountPoint, Mounter } from './mounter';
+import { isMountPoint, VolumeMounter } from './mounter';
 import { PoolService } from './pool.service';
 import { poolPaths } from './pool/pool-files';
 import { VolumeApi } from './volume-api';
@@ -35,7 +35,7 @@ export class DatabaseVolume implements OnApplicationBootstrap {
     private readonly local: LocalServer,
     private readonly api: VolumeApi,
     private readonly pool: PoolService,
-    private readonly mounter: Mounter,
+    private readonly mounter: VolumeMounter,
     private readonly services: OptionalServices,
     private readonly logsHost: LogServiceHost,
     private readonly lifetime: Lifetime,

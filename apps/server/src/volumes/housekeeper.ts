@@ -9,7 +9,7 @@ import { type Logger } from '#telemetry';
 import { essentialSubvolumes, historyOf, reservedBytes } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
-import { Bandwidth } from './bandwidth';
+import { ReplicationBandwidth } from './bandwidth';
 import { type OpenPool, PoolService } from './pool.service';
 import { BtrfsError, sendSnapshot } from './pool/btrfs';
 import { findImageRisk, refillImage } from './pool/pool-files';
@@ -22,7 +22,7 @@ const MEASURE_MS = 300_000;
 
 /** The slow work on a pool: it keeps space free, and finds standby copies that can no longer be read. */
 @Injectable()
-export class Housekeeper implements OnApplicationBootstrap {
+export class PoolHousekeeper implements OnApplicationBootstrap {
   /** By task. */
   readonly errors: Partial<Record<'makeRoom' | 'verify', string>> = {};
   /** The volumes that use more than they have reserved, while the pool is short of space. */
@@ -35,7 +35,7 @@ export class Housekeeper implements OnApplicationBootstrap {
   constructor(
     private readonly local: LocalServer,
     private readonly pool: PoolService,
-    private readonly bandwidth: Bandwidth,
+    private readonly bandwidth: ReplicationBandwidth,
     private readonly lifetime: Lifetime,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}

@@ -10,7 +10,7 @@ const PATIENCE_MS = 15_000;
 
 /** Mounts and unmounts replicated volumes. Each method can be repeated. */
 @Injectable()
-export class Mounter {
+export class VolumeMounter {
   constructor(
     private readonly pool: PoolService,
     private readonly lifetime: Lifetime,

@@ -2,10 +2,10 @@ import { Readable } from 'node:stream';
 import { Body, Controller } from '@nestjs/common';
 import { type Offer, replicated, type SnapshotLists } from '#volumes/replicated';
 import { CallerSignal, Operation } from '../api/operation';
-import { Bandwidth } from './bandwidth';
+import { ReplicationBandwidth } from './bandwidth';
 import { PoolService } from './pool.service';
 import { sendSnapshot } from './pool/btrfs';
-import { Seeder } from './seeder';
+import { VolumeSeeder } from './seeder';
 
 export interface OfferList {
   /** For the next request. */
@@ -27,8 +27,8 @@ export interface SendRequest {
 export class PrimaryController {
   constructor(
     private readonly pool: PoolService,
-    private readonly bandwidth: Bandwidth,
-    private readonly seeder: Seeder,
+    private readonly bandwidth: ReplicationBandwidth,
+    private readonly seeder: VolumeSeeder,
   ) {}
 
   @Operation('measure')

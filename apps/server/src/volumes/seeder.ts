@@ -18,7 +18,7 @@ const METADATA_FACTOR = 1.1;
 
 /** Gives a primary its first data: none, a clone, the files of a volume of `local-path`, or the files of a backup. */
 @Injectable()
-export class Seeder implements OnApplicationBootstrap {
+export class VolumeSeeder implements OnApplicationBootstrap {
   private readonly failures = new Map<string, { message: string; retryAt: number; bytes: number }>();
   private readonly running = new Map<string, Promise<void>>();
   /** The migrated volumes whose old files are marked. */

@@ -8,7 +8,7 @@ import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
 import { askServer, NoResponseError, streamFromServer } from '../machine/supervisor-client';
-import { Housekeeper } from './housekeeper';
+import { PoolHousekeeper } from './housekeeper';
 import { PoolService } from './pool.service';
 import { BtrfsError, receiveSnapshot } from './pool/btrfs';
 import { type OfferList, type SendRequest } from './primary.controller';
@@ -64,7 +64,7 @@ export class StandbyService implements OnApplicationBootstrap {
     private readonly local: LocalServer,
     private readonly servers: ServerList,
     private readonly pool: PoolService,
-    private readonly housekeeper: Housekeeper,
+    private readonly housekeeper: PoolHousekeeper,
     private readonly lifetime: Lifetime,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}

@@ -8,9 +8,9 @@ import { type Logger } from '#telemetry';
 import { type CopyStatus, type ReplicatedVolume, replicatedVolumes, volumePools } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
-import { Housekeeper, SPARE_SHARE } from './housekeeper';
+import { PoolHousekeeper, SPARE_SHARE } from './housekeeper';
 import { PoolService } from './pool.service';
-import { Seeder } from './seeder';
+import { VolumeSeeder } from './seeder';
 import { StandbyService } from './standby.service';
 import { VolumeApi } from './volume-api';
 
@@ -20,7 +20,7 @@ const MAX_ERROR_LENGTH = 300;
 
 /** Writes this server's VolumePool, and its entry in the status of each ReplicatedVolume, when they change. */
 @Injectable()
-export class StatusWriter implements OnApplicationBootstrap {
+export class VolumeStatusWriter implements OnApplicationBootstrap {
   private written = { status: {}, at: 0 };
 
   constructor(
@@ -28,8 +28,8 @@ export class StatusWriter implements OnApplicationBootstrap {
     private readonly api: VolumeApi,
     private readonly pool: PoolService,
     private readonly standby: StandbyService,
-    private readonly seeder: Seeder,
-    private readonly housekeeper: Housekeeper,
+    private readonly seeder: VolumeSeeder,
+    private readonly housekeeper: PoolHousekeeper,
     private readonly lifetime: Lifetime,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}

@@ -1,15 +1,15 @@
 import { Module } from '@nestjs/common';
 import { ProcessesModule } from '../processes/processes.module';
-import { Bandwidth } from './bandwidth';
+import { ReplicationBandwidth } from './bandwidth';
 import { CsiDriver } from './csi-driver';
 import { DatabaseVolume } from './database-volume';
-import { Housekeeper } from './housekeeper';
-import { Mounter } from './mounter';
+import { PoolHousekeeper } from './housekeeper';
+import { VolumeMounter } from './mounter';
 import { PoolService } from './pool.service';
 import { PrimaryController } from './primary.controller';
-import { Seeder } from './seeder';
+import { VolumeSeeder } from './seeder';
 import { StandbyService } from './standby.service';
-import { StatusWriter } from './status-writer';
+import { VolumeStatusWriter } from './status-writer';
 import { VolumeApi } from './volume-api';
 
 /** This server's pool of replicated volumes. It is loaded only with the setting `replicatedVolumes`. */
@@ -17,15 +17,15 @@ import { VolumeApi } from './volume-api';
   imports: [ProcessesModule],
   controllers: [PrimaryController],
   providers: [
-    Bandwidth,
+    ReplicationBandwidth,
     CsiDriver,
     DatabaseVolume,
-    Housekeeper,
-    Mounter,
+    PoolHousekeeper,
+    VolumeMounter,
     PoolService,
-    Seeder,
+    VolumeSeeder,
     StandbyService,
-    StatusWriter,
+    VolumeStatusWriter,
     VolumeApi,
   ],
 })

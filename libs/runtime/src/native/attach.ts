@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type ExecOptions, RuntimeError } from '../container-runtime';
 import { followSizes } from '../terminal-sizes';
-import { type Supervisor } from './oci-runtime/supervisor';
+import { type ContainerSupervisor } from './oci-runtime/supervisor';
 
 /**
  * Connects to the supervisor's attach socket, whose type SOCK_SEQPACKET Node does not support. Copies standard input to the
@@ -35,7 +35,7 @@ const headerBytes = 4;
 const stderrStream = 3;
 
 interface Target {
-  readonly supervisor: Supervisor;
+  readonly supervisor: ContainerSupervisor;
   readonly bundle: string;
   readonly id: string;
   /** If true, EOF from the client closes the container's stdin. If false, it detaches the client, as in containerd. */

@@ -9,7 +9,7 @@ import { anonymousVolumes, fillAnonymousVolumes } from './anonymous-volumes';
 import { containerStatusOf } from './container-state';
 import { devicesOf } from './devices';
 import { mountRoot, unmount } from './mounts';
-import { type Supervisor } from './oci-runtime/supervisor';
+import { type ContainerSupervisor } from './oci-runtime/supervisor';
 import { capabilitiesOf } from './oci/capabilities';
 import { type ResolvedUser, resolveUser } from './oci/image-user';
 import { containerSpec } from './oci/oci-spec';
@@ -29,7 +29,7 @@ const killMs = 10_000;
 
 export interface ContainerDependencies extends SandboxDependencies {
   readonly images: ImageStore;
-  readonly supervisor: Supervisor;
+  readonly supervisor: ContainerSupervisor;
   /** The name under which a container of this node holds its image: nodes may share images. */
   readonly user: (containerId: string) => string;
 }
@@ -161,7 +161,7 @@ export class Containers {
     }
   }
 
-  private async createProcess(record: ContainerRecord): ReturnType<Supervisor['create']> {
+  private async createProcess(record: ContainerRecord): ReturnType<ContainerSupervisor['create']> {
     const { layout, syscalls, supervisor, host } = this.dependencies;
     await mountRoot(syscalls, layout.container(record.id), record.layers, host.userNamespace !== undefined);
     await fillAnonymousVolumes(layout, record);
@@ -169,7 +169,7 @@ export class Containers {
   }
 
   /** Like `createProcess`, with idmapped mounts of the image's layers and of the volumes, so that no file changes its owner on disk. */
-  private async createInUserNamespace(record: ContainerRecord): ReturnType<Supervisor['create']> {
+  private async createInUserNamespace(record: ContainerRecord): ReturnType<ContainerSupervisor['create']> {
     const { layout, runtime, syscalls, supervisor, records } = this.dependencies;
     const { id, sandboxId } = record;
     const { pause, firstHostId } = records.sandboxes.get(sandboxId) ?? {};

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { RuntimeError } from '../container-runtime';
 import { idsPerPod } from './oci/pod-user-namespace';
-import { type Records } from './records';
+import { type NativeRecords } from './records';
 
 /** The ranges lie above the IDs that useradd and systemd-nspawn assign by default, and below 2^31. */
 const firstId = 0x7000_0000;
@@ -13,7 +13,7 @@ export class HostIdRanges {
   private next = randomInt(rangeCount);
 
   /** @returns the first ID of the range */
-  allocate({ sandboxes }: Records): number {
+  allocate({ sandboxes }: NativeRecords): number {
     const taken = new Set([...sandboxes.values()].map(({ firstHostId }) => firstHostId));
     for (let tried = 0; tried < rangeCount; tried++) {
       const id = firstId + (this.next++ % rangeCount) * idsPerPod;

@@ -15,8 +15,8 @@ import { unmount } from './mounts';
 import { type CniDirectories, CniNetwork, standardCniDirectories } from './network/cni/cni-network';
 import { NativeNetwork } from './network/native-network';
 import { findPrograms, type WantedPrograms } from './oci-runtime/find-programs';
-import { type Supervisor } from './oci-runtime/supervisor';
-import { Records } from './records';
+import { type ContainerSupervisor } from './oci-runtime/supervisor';
+import { NativeRecords } from './records';
 import { type SandboxDependencies, preparePause, Sandboxes } from './sandboxes';
 import { removeStagedMounts } from './staged-mounts';
 import { SyscallHelper } from './syscall-helper';
@@ -27,7 +27,7 @@ import { type RootlessNetwork } from './rootless/host-ports';
 
 export interface NativeServices extends SandboxDependencies {
   readonly images: ImageStore;
-  readonly supervisor: Supervisor;
+  readonly supervisor: ContainerSupervisor;
   readonly sandboxes: Sandboxes;
   readonly containers: Containers;
 }
@@ -39,7 +39,7 @@ export const maxConcurrentStarts = Math.max(4, 2 * availableParallelism());
 export async function openServices(options: NativeRuntimeOptions, layout: Layout): Promise<NativeServices> {
   const { cluster, node, clock, random, logger } = options;
   if (process.getuid?.() !== 0) throw new RuntimeError('unavailable', await privilegeError());
-  const records = new Records(layout);
+  const records = new NativeRecords(layout);
   for (const file of await records.load()) {
     logger.warn({ file }, 'the record of a container or sandbox is damaged: removing what is left of it');
   }

@@ -6,7 +6,7 @@ import { type Clock, pollUntil } from '#machinery';
 import { exists, ignoreCodes } from '#host';
 import { Layout } from './layout';
 import { isAlive, processWithParent, type ProcessRef, signalProcess } from './processes';
-import { Records } from './records';
+import { NativeRecords } from './records';
 
 const pollMs = 2;
 /** A process stops only when its system call has returned. */
@@ -67,7 +67,7 @@ export async function whileContainersStop<T>(
 async function findWriters(directory: string, isProtected: (hostPath: string) => boolean): Promise<ProcessRef[]> {
   const writers: ProcessRef[] = [];
   for (const name of (await exists(directory)) ? await readdir(directory) : []) {
-    const records = new Records(new Layout(path.join(directory, name)));
+    const records = new NativeRecords(new Layout(path.join(directory, name)));
     await records.load();
     for (const { config, main } of records.containers.values()) {
       const mayWrite = config.mounts.some(({ hostPath, readOnly }) => !readOnly && isProtected(hostPath));

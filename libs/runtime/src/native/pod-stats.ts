@@ -5,10 +5,10 @@ import { interfacesOf } from '../stats/interface-stats';
 import { type GroupStats, type PodStats } from '../stats/pod-stats';
 import { type Layout } from './layout';
 import { isAlive, type ProcessRef } from './processes';
-import { type Records } from './records';
+import { type NativeRecords } from './records';
 
 /** The usage of pods whose sandbox runs. */
-export async function podStatsOf(records: Records, layout: Layout, clock: Clock): Promise<readonly PodStats[]> {
+export async function podStatsOf(records: NativeRecords, layout: Layout, clock: Clock): Promise<readonly PodStats[]> {
   const measure = async (process: ProcessRef | undefined, startedAt: number): Promise<GroupStats | undefined> => {
     const details = (await isAlive(process)) ? await detailsOf(process?.pid ?? 0) : undefined;
     return details === undefined ? undefined : { timestamp: clock.now(), startedAt, ...details };

@@ -11,7 +11,7 @@ import { CniNetwork, standardCniDirectories } from './network/cni/cni-network';
 import { purgeNetwork } from './network/native-network';
 import { findPrograms } from './oci-runtime/find-programs';
 import { killAfter } from './processes';
-import { Records } from './records';
+import { NativeRecords } from './records';
 import { networkNamespace } from './sandboxes';
 import { removeStagedMounts } from './staged-mounts';
 import { SyscallHelper } from './syscall-helper';
@@ -36,7 +36,7 @@ export async function purgeNative({ directory, clock, ...network }: NativePurge)
   try {
     for (const name of await readdir(directory)) {
       const layout = new Layout(path.join(directory, name));
-      const records = new Records(layout);
+      const records = new NativeRecords(layout);
       await records.load();
       for (const id of [...records.containers.keys(), ...records.sandboxes.keys()]) ids.add(id);
       failures.push(...(await disconnectFromPlugins(records, cni)));
@@ -56,7 +56,7 @@ export async function purgeNative({ directory, clock, ...network }: NativePurge)
 }
 
 /** @returns the errors */
-async function disconnectFromPlugins(records: Records, network: CniNetwork): Promise<unknown[]> {
+async function disconnectFromPlugins(records: NativeRecords, network: CniNetwork): Promise<unknown[]> {
   const failures: unknown[] = [];
   for (const { id, config, cni, pause } of records.sandboxes.values()) {
     if (cni === undefined) continue;
@@ -67,7 +67,12 @@ async function disconnectFromPlugins(records: Records, network: CniNetwork): Pro
   return failures;
 }
 
-async function purgeRuntime(layout: Layout, records: Records, syscalls: SyscallHelper, clock: Clock): Promise<void> {
+async function purgeRuntime(
+  layout: Layout,
+  records: NativeRecords,
+  syscalls: SyscallHelper,
+  clock: Clock,
+): Promise<void> {
   const { runtime } = await findPrograms(layout, syscalls);
   const left = (await exists(runtime.state)) ? await readdir(runtime.state) : [];
   await Promise.all(left.map((id) => runtime.delete(id)));

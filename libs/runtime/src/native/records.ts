@@ -48,7 +48,7 @@ export interface ContainerRecord {
 const file = 'record.json';
 
 /** The records of sandboxes and containers: in memory, and in a file for each, which only `load` reads. */
-export class Records {
+export class NativeRecords {
   readonly sandboxes = new Map<string, SandboxRecord>();
   readonly containers = new Map<string, ContainerRecord>();
 

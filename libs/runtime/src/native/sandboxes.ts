@@ -15,7 +15,7 @@ import { type OciRuntime } from './oci-runtime/oci-runtime';
 import { type HostPrivileges, sandboxSpec } from './oci/oci-spec';
 import { withNewUserNamespace } from './oci/pod-user-namespace';
 import { holdsNamespaces, processRef, type ProcessRef, signalProcess, waitForExit } from './processes';
-import { newId, type Records, type SandboxRecord } from './records';
+import { type NativeRecords, newId, type SandboxRecord } from './records';
 import { removeStagedMounts, StagedMounts } from './staged-mounts';
 import { type SyscallHelper } from './syscall-helper';
 
@@ -24,7 +24,7 @@ const killMs = 10_000;
 
 export interface SandboxDependencies {
   readonly layout: Layout;
-  readonly records: Records;
+  readonly records: NativeRecords;
   readonly runtime: OciRuntime;
   readonly network: NativeNetwork;
   readonly cni: CniNetwork;

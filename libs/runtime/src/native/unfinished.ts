@@ -5,7 +5,7 @@ import { ignoreCodes } from '#host';
 import { type Layout } from './layout';
 import { isAlive, killAfter, processWithParent, type ProcessRef } from './processes';
 import { type OciRuntime } from './oci-runtime/oci-runtime';
-import { type Records } from './records';
+import { type NativeRecords } from './records';
 import { syscallHelperProgram } from './syscall-helper';
 
 /** How long leftover processes may take to end before they are killed. */
@@ -13,7 +13,7 @@ const patienceMs = 10_000;
 
 interface Dependencies {
   readonly layout: Layout;
-  readonly records: Records;
+  readonly records: NativeRecords;
   readonly runtime: OciRuntime;
   readonly clock: Clock;
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { decide } from './controller/decide';
 import { newPersistentVolume, newReplicatedVolume } from './new-volume';
-import { type Disk, LIVE, type Records, type Subvolume } from './node/records';
+import { type Disk, LIVE, type PoolRecords, type Subvolume } from './node/records';
 import { type Offer, VolumeCopies } from './node/volume-copies';
 import { type ReplicatedVolume, type Switch } from './objects';
 
@@ -17,7 +17,7 @@ class Fault extends Error {}
 class Node implements Disk {
   /** The data is the list of the times of its writes. */
   subvolumes = new Map<string, { data: number[]; createdIn: number; changedIn: number }>();
-  saved: Records = {};
+  saved: PoolRecords = {};
   copies!: VolumeCopies;
   view: ReplicatedVolume[] = [];
   /** An offer that it has received, and not acted on. */
@@ -73,7 +73,7 @@ class Node implements Disk {
   mounted = async () => new Set(this.hasPod ? VOLUMES : []);
   snapshot = (volume: string, from: string, to: string) =>
     this.effect(() => this.put(`${volume}/${to}`, this.data(volume, from)));
-  save = (records: Records) => this.effect(() => void (this.saved = structuredClone(records)));
+  save = (records: PoolRecords) => this.effect(() => void (this.saved = structuredClone(records)));
 
   async remove(paths: readonly string[]) {
     for (const path of paths) await this.effect(() => this.subvolumes.delete(path));

@@ -22,7 +22,7 @@ import {
 } from '#machinery';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { CLIENT, CLOCK } from '../../core/tokens';
-import { Copies } from './copies';
+import { UploadCopies } from './copies';
 import { cachedObjects, findUploadedImages } from './image-users';
 import { uploadedImageDefinition } from './objects';
 
@@ -34,9 +34,9 @@ const formatPlatform = ({ os, architecture }: Platform): string => `${os}/${arch
 
 /** Gives an image its names, once its blobs are on two servers. */
 @Injectable()
-export class Committer {
+export class UploadCommitter {
   constructor(
-    private readonly copies: Copies,
+    private readonly copies: UploadCopies,
     private readonly table: ResourceTable,
     @Inject(CLIENT) private readonly client: ObjectClient,
     @Inject(CLOCK) private readonly clock: Clock,

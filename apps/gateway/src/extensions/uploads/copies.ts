@@ -14,7 +14,7 @@ const SUSPECT_MS = 30_000;
 
 /** Keeps blobs on this server, and exchanges them with the gateways of the other servers. */
 @Injectable()
-export class Copies implements BeforeApplicationShutdown {
+export class UploadCopies implements BeforeApplicationShutdown {
   readonly folder: BlobFolder;
   /** Called after a damaged copy was removed. */
   onDamage: (() => void) | undefined;

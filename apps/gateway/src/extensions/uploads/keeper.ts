@@ -12,7 +12,7 @@ import { type Clock, type DeepReadonly, errorMessage, groupBy, ignoring } from '
 import { type Logger } from '#telemetry';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { CLIENT, CLOCK, LOGGER, RANDOM } from '../../core/tokens';
-import { Copies } from './copies';
+import { UploadCopies } from './copies';
 import { findUploadedImages, type ImageUse, listImageUses } from './image-users';
 
 type Image = DeepReadonly<UploadedImage>;
@@ -24,7 +24,7 @@ const MAX_PROBLEMS = 10;
 
 /** Makes this server's blobs match the UploadedImages, and drops the versions that nothing uses. Does nothing before the first upload. */
 @Injectable()
-export class Keeper implements OnApplicationBootstrap, OnModuleDestroy, OnApplicationShutdown {
+export class UploadKeeper implements OnApplicationBootstrap, OnModuleDestroy, OnApplicationShutdown {
   private readonly queue: WorkQueue;
   /** The versions that the last pass found unused. */
   private unusedSince = new Map<string, number>();
@@ -32,7 +32,7 @@ export class Keeper implements OnApplicationBootstrap, OnModuleDestroy, OnApplic
   private unsubscribe: (() => void) | undefined;
 
   constructor(
-    private readonly copies: Copies,
+    private readonly copies: UploadCopies,
     private readonly table: ResourceTable,
     @Inject(CLIENT) private readonly client: ObjectClient,
     @Inject(CLOCK) private readonly clock: Clock,

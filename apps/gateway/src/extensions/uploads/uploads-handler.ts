@@ -19,8 +19,8 @@ import { type ApiResult, jsonResult } from '../../core/request/api-result';
 import { type RequestInfo } from '../../core/request/request-info';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { CLIENT, CLOCK, CONFIG } from '../../core/tokens';
-import { Committer } from './committer';
-import { Copies, type UploadsConfig } from './copies';
+import { UploadCommitter } from './committer';
+import { UploadCopies, type UploadsConfig } from './copies';
 import { cachedObjects } from './image-users';
 
 const MAX_UPLOADS = 16;
@@ -35,8 +35,8 @@ export class UploadsHandler {
   private readonly uploads = new Map<ApiRequest, string>();
 
   constructor(
-    private readonly copies: Copies,
-    private readonly committer: Committer,
+    private readonly copies: UploadCopies,
+    private readonly committer: UploadCommitter,
     private readonly table: ResourceTable,
     @Inject(CONFIG) private readonly config: UploadsConfig,
     @Inject(CLIENT) private readonly client: ObjectClient,

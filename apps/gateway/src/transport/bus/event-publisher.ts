@@ -16,7 +16,7 @@ import {
   idleSubject,
   isEventMessage,
 } from '#bus';
-import { type LeaderElector, Supervisor } from '#controller';
+import { type LeaderElector, LoopSupervisor } from '#controller';
 import { appendTo, type Clock, delay, untilNextPeriod } from '#machinery';
 import { CacheFeed } from '../../core/cache/cache-feed';
 import { type CacheEvent } from '../../core/cache/resource-cache';
@@ -70,7 +70,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
     private readonly table: ResourceTable,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(ELECTOR) private readonly elector: LeaderElector,
-    private readonly supervisor: Supervisor,
+    private readonly supervisor: LoopSupervisor,
   ) {}
 
   /** Starts on standby. */

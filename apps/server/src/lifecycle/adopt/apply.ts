@@ -32,7 +32,7 @@ const PODS_MS = 300_000;
 
 /** @throws UserError, after which the command can be repeated */
 export async function applyAdoption(client: ObjectClient, plan: AdoptionPlan): Promise<void> {
-  const adoption = new Adoption(client, plan);
+  const adoption = new LocalClusterAdoption(client, plan);
   const steps = {
     namespace: () => adoption.createNamespace(),
     restore: () => adoption.restore(),
@@ -45,7 +45,7 @@ export async function applyAdoption(client: ObjectClient, plan: AdoptionPlan): P
   for (const step of plan.steps) await steps[step]();
 }
 
-class Adoption {
+class LocalClusterAdoption {
   private readonly key: ObjectKey;
   private readonly volume: ObjectKey;
 

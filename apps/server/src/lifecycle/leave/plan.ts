@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { type ServerAddress, someOf } from '#cluster';
-import { freeBytesIn, holdersOf, type Records, type ReplicatedVolume, reservedBytes } from '#volumes/replicated';
+import { freeBytesIn, holdersOf, type PoolRecords, type ReplicatedVolume, reservedBytes } from '#volumes/replicated';
 import { formatList } from '../dialog';
 import { type DataItem, describeItem, type Refusal, refuse } from '../outcome';
 import { checkQuorumWithout, type MemberFacts } from '../store-facts';
@@ -22,7 +22,7 @@ export interface LeaveFacts {
   /** Maps the path of each local volume to the `namespace/name` of the claim that used it last. */
   readonly claims?: Readonly<Record<string, string | undefined>>;
   /** The copies of replicated volumes in this server's pool, or why they cannot be read. */
-  readonly records: Readonly<Records> | string;
+  readonly records: Readonly<PoolRecords> | string;
   /** As the other servers list them, or why they do not. */
   readonly members: readonly MemberFacts[] | string;
   /** Or why the API does not respond. */

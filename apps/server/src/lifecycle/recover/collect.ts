@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { pathsIn, type ServerDirectory } from '#cluster';
 import { errorMessage, formatTime, UserError } from '#machinery';
 import { readArchive, storeEntry } from '#snapshot';
-import { type Records } from '#volumes/replicated';
+import { type PoolRecords } from '#volumes/replicated';
 import { backupAt, locationOptionsOf, readKey, withLocation } from '../../backup/open-location';
 import { readBackup } from '../../backup/read-backup';
 import { type LocalServer } from '../../machine/local-server';
@@ -50,7 +50,7 @@ async function addDiskFacts(directory: ServerDirectory, peer: Peer): Promise<Pee
       if (error instanceof UserError) return undefined;
       throw error;
     });
-  const [end, records] = await Promise.all([ask<LogEnd>('membership/log-end'), ask<Records>('membership/copies')]);
+  const [end, records] = await Promise.all([ask<LogEnd>('membership/log-end'), ask<PoolRecords>('membership/copies')]);
   return { ...peer, records, store: end ? { ...end, clusterId: BigInt(end.clusterId) } : peer.store };
 }
 

@@ -1,5 +1,5 @@
 import { type ServerAddress, type ServerIdentity } from '#cluster';
-import { descendsFrom, type Records } from '#volumes/replicated';
+import { descendsFrom, type PoolRecords } from '#volumes/replicated';
 import { compareRecoveries } from '../../membership/lineage';
 import { type Refusal } from '../outcome';
 import { type LogPosition, type OwnStore, type Peer, refuseWithPeers } from '../store-facts';
@@ -18,7 +18,7 @@ export interface RecoverFacts {
   /** All other known servers, also those that do not respond. */
   readonly peers: readonly Peer[];
   /** The copies of replicated volumes in this server's pool, or why they cannot be read. */
-  readonly records: Readonly<Records> | string;
+  readonly records: Readonly<PoolRecords> | string;
 }
 
 /** Makes this server the only member of a new store. It deletes no data. */

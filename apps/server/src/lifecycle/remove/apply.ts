@@ -1,7 +1,7 @@
 import { readKnownServers, serverDirectory } from '#cluster';
 import { type Dialog } from '#terminal';
 import { adviseRestore } from '../../health/problems';
-import { Members } from '../../membership/members';
+import { ServerMembers } from '../../membership/members';
 import { dryRunNote, formatList, quorumNote } from '../dialog';
 import { describeItem, unlessRefused } from '../outcome';
 import { collectRemove } from './collect';
@@ -22,7 +22,7 @@ export async function removeFromCluster(
       formatList('What is not known', unknown),
   );
   if (options.dryRun) return say(dryRunNote);
-  const members = new Members(directory, () => readKnownServers(directory, facts.self));
+  const members = new ServerMembers(directory, () => readKnownServers(directory, facts.self));
   await members.remove(member);
   if (member.name !== '') await members.deleteNode(member.name);
   say(`Removed ${target}. ${quorumNote(remaining)}`);

@@ -5,7 +5,7 @@ import { errorMessage, pollUntil, systemClock, UserError } from '#machinery';
 import { type Dialog } from '#terminal';
 import { type LocalServer, updateIdentity } from '../../machine/local-server';
 import { replacedStore, setStoreAside } from '../../machine/store-files';
-import { Members } from '../../membership/members';
+import { ServerMembers } from '../../membership/members';
 import { describeConsequences } from '../dialog';
 import { unlessRefused } from '../outcome';
 import { createMaintenanceId, maintainServer, whileStopped } from '../setup/maintenance';
@@ -54,7 +54,7 @@ async function keepStore({ say }: Dialog, local: LocalServer, plan: KeepStorePla
 async function replaceMember(dialog: Dialog, local: LocalServer, plan: ReplaceStorePlan): Promise<void> {
   const { directory } = local;
   const { address, source, others, recoveries } = plan;
-  const members = new Members(directory, () => [source, ...others]);
+  const members = new ServerMembers(directory, () => [source, ...others]);
   // This comes before the stop, because one of two servers cannot remove the other.
   for (const member of plan.previous) await members.remove(member);
   const rejoin = async (): Promise<void> => {
@@ -76,7 +76,7 @@ async function replaceMember(dialog: Dialog, local: LocalServer, plan: ReplaceSt
   await whileStopped(local, rejoin, GRACE_MS);
 }
 
-async function addLearner({ say }: Dialog, members: Members, address: string): Promise<void> {
+async function addLearner({ say }: Dialog, members: ServerMembers, address: string): Promise<void> {
   let failure: UserError | undefined;
   const isAdded = await pollUntil(systemClock, { timeoutMs: QUEUE_MS, intervalMs: RETRY_MS }, async () => {
     try {

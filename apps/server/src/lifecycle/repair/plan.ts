@@ -1,6 +1,6 @@
 import { type Recovery, type ServerAddress, type ServerIdentity } from '#cluster';
 import { jsonEquals } from '#machinery';
-import { type Records } from '#volumes/replicated';
+import { type PoolRecords } from '#volumes/replicated';
 import { compareRecoveries } from '../../membership/lineage';
 import { type Refusal } from '../outcome';
 import { checkQuorumWithout, type MemberFacts, type OwnStore, type Peer, refuseWithPeers } from '../store-facts';
@@ -25,7 +25,7 @@ export interface RepairFacts {
   /** As the server that `chooseSource` returns lists them. Absent without such a server. */
   readonly members?: readonly MemberFacts[];
   /** The copies of replicated volumes in this server's pool, or why they cannot be read. */
-  readonly records: Readonly<Records> | string;
+  readonly records: Readonly<PoolRecords> | string;
 }
 
 /** Replaces the store with a copy. A member without its log has forgotten its votes, so a learner with a new ID takes its place. */

@@ -9,7 +9,7 @@ import { frontProxyCa, readClusterInfo } from '#pki';
 import { identityDirectory } from '../../worker/node-process';
 
 /** Turns a cluster of `nestor up` into the first server. Its store, pods and volumes stay where they are. */
-export class Adoption {
+export class LocalClusterAdoption {
   /** The files that the server replaces, for `undo`. */
   private readonly originals: ReadonlyMap<string, string | undefined>;
 
@@ -19,7 +19,7 @@ export class Adoption {
   }
 
   /** Undefined if the directory has no cluster. @throws UserError if its cluster cannot become a server */
-  static async of(directory: ServerDirectory): Promise<Adoption | undefined> {
+  static async of(directory: ServerDirectory): Promise<LocalClusterAdoption | undefined> {
     const { root } = directory;
     if (!existsSync(directory.clusterFile)) return undefined;
     const refuse = (reason: string): never => {
@@ -35,7 +35,7 @@ export class Adoption {
     if (existsSync(directory.pendingRestoreFile))
       refuse(`a restore is not complete; run ${commandFor(directory, 'up')}`);
     if (!existsSync(join(directory.pki, 'ca.key'))) refuse(`${join(directory.pki, 'ca.key')} is missing`);
-    return new Adoption(directory);
+    return new LocalClusterAdoption(directory);
   }
 
   /** The port that the cluster's kubeconfigs have. */

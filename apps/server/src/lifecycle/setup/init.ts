@@ -21,7 +21,7 @@ import { checkServerSettings, checkSupportedKeys } from '../../settings/check-se
 import { checkNewVirtualAddress } from '../../virtual-address/address-checks';
 import { checkPool } from '../../volumes/pool/pool-files';
 import { joinCommand } from './join-command';
-import { Adoption } from './adoption';
+import { LocalClusterAdoption } from './adoption';
 import { launchServer, resumeServer, type Setup } from './launch';
 import {
   checkedAddress,
@@ -67,7 +67,7 @@ async function resume(
 }
 
 async function planServer(dialog: Dialog, directory: ServerDirectory, options: InitOptions): Promise<Setup> {
-  const adoption = await Adoption.of(directory);
+  const adoption = await LocalClusterAdoption.of(directory);
   if (adoption === undefined) await checkEmptyDirectory(directory);
   // Variables of the shell do not become settings.
   const resolved = await resolveConfig(directory, { port: adoption?.port, ...options }, {});

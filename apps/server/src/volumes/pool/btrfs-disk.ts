@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { pathsIn } from '#cluster';
 import { ignoreCodes, runProgram, tryProgram, writeFileAtomically } from '#host';
 import { getOrCreate, systemClock } from '#machinery';
-import { type Disk, type Inventory, LIVE, type Records } from '#volumes/replicated';
+import { type Disk, type Inventory, LIVE, type PoolRecords } from '#volumes/replicated';
 import { btrfs, deleteSubvolumes } from './btrfs';
 import { volumeMounts, whileUsersStop } from './pause';
 import { type MeasuredSubvolume, VolumeQuotas } from './volume-quotas';
@@ -81,7 +81,7 @@ export class BtrfsDisk implements Disk {
     return deleteSubvolumes(paths.map((path) => this.path(path)).filter(existsSync));
   }
 
-  async save(records: Records): Promise<void> {
+  async save(records: PoolRecords): Promise<void> {
     await writeFileAtomically(join(this.root, 'records.json'), JSON.stringify(records));
     for (const folder of pathsIn(this.path()))
       if (!(basename(folder) in records)) await rmdir(folder).catch(ignoreCodes('ENOTEMPTY'));

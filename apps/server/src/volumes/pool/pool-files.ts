@@ -12,7 +12,7 @@ import {
   runProgram,
   tryProgram,
 } from '#host';
-import { type Records } from '#volumes/replicated';
+import { type PoolRecords } from '#volumes/replicated';
 import { btrfs, deleteSubvolumes } from './btrfs';
 import { volumeMounts } from './pause';
 
@@ -140,14 +140,14 @@ export async function checkWritable(directory: Directory): Promise<void> {
 }
 
 /** Empty without a pool. Mounts the pool's file if necessary. @throws if there is a pool that cannot be read */
-export async function readRecords(directory: Directory): Promise<Records> {
+export async function readRecords(directory: Directory): Promise<PoolRecords> {
   const { data, image, records, volumes } = poolPaths(directory);
   if ((await readlink(data).catch(ignoreMissing)) === undefined) return {};
   if (!existsSync(data) && existsSync(image)) await mountImage(directory);
   const text = await readOptional(records);
   if (text === undefined && (!existsSync(volumes) || pathsIn(volumes).length > 0))
     throw new UserError(`${records} is missing; check that the pool's file system is mounted`);
-  return JSON.parse(text ?? '{}') as Records;
+  return JSON.parse(text ?? '{}') as PoolRecords;
 }
 
 /** Deletes the pool of a stopped server, with all copies. It leaves the rest of a btrfs directory alone. */

@@ -9,12 +9,12 @@ import { type SyscallHelper } from '../syscall-helper';
 import { ownUserNamespace } from '../user-namespace';
 import { crun, launcher, type OciRuntimeName, runc } from './dialects';
 import { OciRuntime } from './oci-runtime';
-import { Supervisor } from './supervisor';
+import { ContainerSupervisor } from './supervisor';
 
 /** The OCI runtime that creates containers, and the supervisor that monitors them. */
 export interface ContainerPrograms {
   readonly runtime: OciRuntime;
-  readonly supervisor: Supervisor;
+  readonly supervisor: ContainerSupervisor;
 }
 
 /** Overrides the choice of programs. */
@@ -45,7 +45,7 @@ export async function findPrograms(
   const runtime = new OciRuntime(dialect, runner, layout.runtimeState(name), name === 'launcher' ? perl : undefined);
   // The supervisor rotates the log itself, even while no agent runs.
   const rotation = ['--log-max-bytes', String(maxBytes), '--log-max-files', String(maxFiles)];
-  return { runtime, supervisor: new Supervisor(own.supervisor, layout, runtime, rotation, perl) };
+  return { runtime, supervisor: new ContainerSupervisor(own.supervisor, layout, runtime, rotation, perl) };
 }
 
 const names: readonly OciRuntimeName[] = ['crun', 'runc', 'launcher'];

@@ -20,7 +20,7 @@ export interface SupervisedContainer {
  * Runs Nestor's supervisor, which has conmon's command line. Each container has its own supervisor process, which outlives
  * this one and writes the container's log in CRI format and its exit code.
  */
-export class Supervisor {
+export class ContainerSupervisor {
   constructor(
     readonly program: string,
     private readonly layout: Layout,

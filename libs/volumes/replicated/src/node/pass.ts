@@ -1,10 +1,10 @@
 import { type VolumeSpec } from '../objects';
 import { parseSnapshot } from '../snapshot-names';
-import { type Inventory, LIVE, type Records } from './records';
+import { type Inventory, LIVE, type PoolRecords } from './records';
 
 /** What one pass works on. `records` is a copy, which counts once it is saved. */
 export interface Pass {
-  readonly records: Records;
+  readonly records: PoolRecords;
   readonly inventory: Inventory;
   readonly mounted: ReadonlySet<string>;
   readonly startedAt: number;

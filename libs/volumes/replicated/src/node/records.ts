@@ -41,7 +41,7 @@ export interface CopyRecord {
   isDamaged?: boolean;
 }
 
-export type Records = Record<string, CopyRecord>;
+export type PoolRecords = Record<string, CopyRecord>;
 
 /** The transactions of btrfs that created and last changed a subvolume. */
 export interface Subvolume {
@@ -61,7 +61,7 @@ export interface Disk {
   snapshot(volume: string, from: string, to: string): Promise<void>;
   /** @param paths `volume/name` */
   remove(paths: readonly string[]): Promise<void>;
-  save(records: Records): Promise<void>;
+  save(records: PoolRecords): Promise<void>;
   /** Nothing writes to the volumes during `work`. @returns false if that is not possible now */
   whilePaused(volumes: readonly string[], work: () => Promise<void>): Promise<boolean>;
 }

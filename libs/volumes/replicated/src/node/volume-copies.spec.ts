@@ -1,7 +1,7 @@
 import { newPersistentVolume, newReplicatedVolume } from '../new-volume';
 import { type VolumeSpec } from '../objects';
 import { snapshotName } from '../snapshot-names';
-import { type Disk, LIVE, type Records } from './records';
+import { type Disk, LIVE, type PoolRecords } from './records';
 import { VolumeCopies } from './volume-copies';
 
 let time: number;
@@ -10,7 +10,7 @@ let specs: Map<string, VolumeSpec>;
 class Pool implements Disk {
   /** By `volume/name`. */
   files = new Map<string, { text: string; createdIn: number; changedIn: number }>();
-  saved: Records = {};
+  saved: PoolRecords = {};
   copies!: VolumeCopies;
 
   constructor(readonly node: string) {
@@ -30,7 +30,7 @@ class Pool implements Disk {
   mounted = async () => new Set<string>();
   snapshot = async (volume: string, from: string, to: string) => this.put(`${volume}/${to}`, this.read(from, volume)!);
   remove = async (paths: readonly string[]) => paths.forEach((path) => this.files.delete(path));
-  save = async (records: Records) => void (this.saved = structuredClone(records));
+  save = async (records: PoolRecords) => void (this.saved = structuredClone(records));
   whilePaused = (_: unknown, work: () => Promise<void>) => work().then(() => true);
 
   async list() {

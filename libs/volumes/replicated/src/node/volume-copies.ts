@@ -16,7 +16,15 @@ import {
   retire,
 } from './copy-states';
 import { hasChanged, hasGroupChanged, type Pass } from './pass';
-import { type CopyRecord, type Disk, essentialSubvolumes, historyOf, LIVE, newRecord, type Records } from './records';
+import {
+  type CopyRecord,
+  type Disk,
+  essentialSubvolumes,
+  historyOf,
+  LIVE,
+  newRecord,
+  type PoolRecords,
+} from './records';
 
 /** The snapshots of a group of volumes, from one moment. */
 export interface Offer {
@@ -43,13 +51,13 @@ export class VolumeCopies {
   /** By volume: the last offer that this standby has completely. */
   private readonly accepted = new Map<string, Offer>();
   /** The records as this process has found them. */
-  private readonly recordsAtStart: Records;
+  private readonly recordsAtStart: PoolRecords;
   private readonly lock = new Semaphore(1);
 
   constructor(
     readonly node: string,
     /** Always as they are on the disk, except for newer pins. */
-    public records: Records,
+    public records: PoolRecords,
     private readonly disk: Disk,
     private readonly clock: Pick<Clock, 'now'>,
     /** The last recovery of the cluster. */
@@ -164,7 +172,7 @@ export class VolumeCopies {
     });
   }
 
-  update(change: (records: Records) => void): Promise<void> {
+  update(change: (records: PoolRecords) => void): Promise<void> {
     return this.lock.run(async () => {
       const records = structuredClone(this.records);
       change(records);
@@ -352,7 +360,7 @@ export class VolumeCopies {
     if (this.isConfirmed(spec)) record.recovery = this.recovery?.id;
   }
 
-  private async save(records: Records): Promise<void> {
+  private async save(records: PoolRecords): Promise<void> {
     if (JSON.stringify(records) !== JSON.stringify(this.records)) await this.disk.save(records);
     this.records = records;
   }
