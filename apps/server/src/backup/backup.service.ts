@@ -81,7 +81,10 @@ export class BackupService implements OnApplicationBootstrap {
     }
   }
 
-  /** For the first start of a server. @throws UserError if no other server responds: its pods could get empty volumes */
+  /**
+   * For the first start of a server.
+   * @throws UserError if no other server responds: its pods could get empty volumes
+   */
   private async expectVolumes(): Promise<void> {
     const problems: string[] = [];
     for (const server of this.holders.keys()) {

@@ -102,7 +102,10 @@ export function storeBackups({ directory }: LocalServer): BackupLocation {
   return new DirectoryLocation(join(directory.server, 'store-backups'));
 }
 
-/** Writes a backup without uploaded images and the data of volumes to this server's disk. It pauses no pod, and runs no hook. @throws UserError */
+/**
+ * Writes a backup without uploaded images and the data of volumes to this server's disk. It pauses no pod, and runs no hook.
+ * @throws UserError
+ */
 export function takeStoreBackup(server: LocalServer, request: BackupRequest): Promise<BackupSummary> {
   const { backupKeyFile, storeBackupRetention } = server.config.options;
   return withClusterLock(server, `store backup of ${server.self.name}`, async () => {

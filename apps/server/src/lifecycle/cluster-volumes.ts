@@ -57,7 +57,10 @@ export async function readReadiness(client: ObjectClient): Promise<(node: string
   return (node) => items.some(({ metadata, status }) => metadata?.name === node && isConditionTrue(status, 'Ready'));
 }
 
-/** @param check returns what has not happened yet, or undefined. @throws UserError with its last result */
+/**
+ * @param check returns what has not happened yet, or undefined
+ * @throws UserError with its last result
+ */
 export async function waitUntil(limitMs: number, check: () => Promise<string | undefined>): Promise<void> {
   let missing: string | undefined;
   await pollUntil(systemClock, { timeoutMs: limitMs, intervalMs: POLL_MS }, async () => {
@@ -77,7 +80,10 @@ export async function retainVolume(client: ObjectClient, name: string): Promise<
   await client.patch(resources.persistentVolumes, { namespace: '', name }, 'merge', retain);
 }
 
-/** Resolves when the claim with this UID is gone. @throws UserError */
+/**
+ * Resolves when the claim with this UID is gone.
+ * @throws UserError
+ */
 export async function deleteClaim(client: ObjectClient, key: ObjectKey, uid: string): Promise<void> {
   await ignoring(client.delete(resources.persistentVolumeClaims, key, { preconditions: { uid } }), 'NotFound');
   await waitUntil(WAIT_MS, async () =>
@@ -98,7 +104,10 @@ export function successorOf(key: ObjectKey, old: Claim | undefined, spec: Claim[
   };
 }
 
-/** Creates the claim unless it exists, and waits until it is bound to the volume that it names. @throws UserError */
+/**
+ * Creates the claim unless it exists, and waits until it is bound to the volume that it names.
+ * @throws UserError
+ */
 export function createBoundClaim(client: ObjectClient, claim: Claim): Promise<void> {
   const volume = claim.spec?.volumeName;
   return waitUntil(WAIT_MS, async () => {
@@ -119,7 +128,11 @@ export function findPersistentVolume(
   return ignoring(client.get(resources.persistentVolumes, { namespace: '', name }), 'NotFound');
 }
 
-/** Asks a node agent to change a local volume. @returns the node's records afterwards. @throws UserError */
+/**
+ * Asks a node agent to change a local volume.
+ * @returns the node's records afterwards
+ * @throws UserError
+ */
 export async function askNode(
   client: ObjectClient,
   name: string,

@@ -59,7 +59,10 @@ export function refusal(reason: string): UserError {
   return new UserError(`${reason}.\nNothing was changed.`);
 }
 
-/** The members of the store, as the first of these servers that responds lists them. @throws UserError without a majority */
+/**
+ * The members of the store, as the first of these servers that responds lists them.
+ * @throws UserError without a majority
+ */
 export async function surveyMembers(
   directory: ServerDirectory,
   servers: readonly ServerAddress[],

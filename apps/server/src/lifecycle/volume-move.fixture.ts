@@ -15,7 +15,10 @@ export function snapshotOfAge(seconds: number): string {
 
 export type Copies = Record<string, Partial<CopyStatus>>;
 
-/** The claim `shop/data`, and with `wal` also `shop/wal`. Their primary is `a`. @param ready the letters of the ready nodes */
+/**
+ * The claim `shop/data`, and with `wal` also `shop/wal`. Their primary is `a`.
+ * @param ready the letters of the ready nodes
+ */
 export function groupFacts(ready: string, data: Copies, wal?: Copies): GroupFacts {
   const group = Object.entries({ data, ...(wal && { wal }) }).map(([name, given]): ReplicatedVolume => {
     const volume = newReplicatedVolume(newPersistentVolume(name, {}, {}), { claim: `shop/${name}`, primary: 'a' });

@@ -36,7 +36,10 @@ export interface MovePlan {
 /** Includes the election of another controller, if a lost machine had the leader. */
 const SWITCH_MS = 90_000;
 
-/** @param key of a claim, or with the name of a volume that has none. @throws UserError */
+/**
+ * @param key of a claim, or with the name of a volume that has none
+ * @throws UserError
+ */
 export async function readVolume(client: ObjectClient, key: ObjectKey): Promise<ReplicatedVolume> {
   const released = await findVolume(client, key.name);
   return released?.spec.isReleased ? released : (await readClaim(client, key)).volume;
@@ -65,7 +68,10 @@ export async function collectGroup(client: ObjectClient, key: ObjectKey): Promis
   };
 }
 
-/** Requests the move of one volume, to which the controller adds its group, and waits for it. @throws UserError */
+/**
+ * Requests the move of one volume, to which the controller adds its group, and waits for it.
+ * @throws UserError
+ */
 export async function applyMove(client: ObjectClient, { volume, group }: GroupFacts, plan: MovePlan): Promise<void> {
   const { claim, generation, primary } = volume.spec;
   const move: Move = { ...plan.move, id: randomUUID() };
@@ -94,7 +100,10 @@ export async function applyMove(client: ObjectClient, { volume, group }: GroupFa
   });
 }
 
-/** A failover before this resolves would undo a rollback. @throws UserError if no standby has the new generation in time */
+/**
+ * A failover before this resolves would undo a rollback.
+ * @throws UserError if no standby has the new generation in time
+ */
 export function waitForStandbys(client: ObjectClient, { group }: GroupFacts): Promise<void> {
   const names = group.map(({ metadata }) => metadata.name);
   return waitUntil(SWITCH_MS, async () => {

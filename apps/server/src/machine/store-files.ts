@@ -28,7 +28,10 @@ export function findStoreDamage(directory: ServerDirectory): string | undefined 
   return readOptionalSync(damageFile(directory.store));
 }
 
-/** Verifies the files of this server's store, which may be running. @returns their summary, or what is wrong with them */
+/**
+ * Verifies the files of this server's store, which may be running.
+ * @returns their summary, or what is wrong with them
+ */
 export async function inspectOwnStore(directory: ServerDirectory): Promise<MemberSummary | string> {
   if (!hasStoreLog(directory)) return `${directory.store} is missing or empty`;
   for (let attempt = 1; ; attempt++) {

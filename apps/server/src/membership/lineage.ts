@@ -32,7 +32,10 @@ export function readOwnLineage({ cluster, directory, self }: LocalServer): Linea
   return { cluster: cluster.name, recoveries: self.recoveries ?? [], needsRepair };
 }
 
-/** Tells the supervisor at `address` this server's lineage. @returns its lineage, or why it is no server of this cluster */
+/**
+ * Tells the supervisor at `address` this server's lineage.
+ * @returns its lineage, or why it is no server of this cluster
+ */
 export function exchangeLineage(
   local: LocalServer,
   address: string,
@@ -66,7 +69,10 @@ async function sendLineage(
   }
 }
 
-/** Marks this server as superseded if the other one knows a later recovery. @returns whether it does */
+/**
+ * Marks this server as superseded if the other one knows a later recovery.
+ * @returns whether it does
+ */
 export async function yieldToNewer(local: LocalServer, { cluster, recoveries }: Lineage): Promise<boolean> {
   if (cluster !== local.cluster.name || compareRecoveries(recoveries, local.self.recoveries) !== 'newer') return false;
   await updateIdentity(local, { recoveries, isSuperseded: true });
@@ -89,7 +95,10 @@ export interface LogEnd {
   readonly isVoter: boolean;
 }
 
-/** Reads the whole store. @throws UserError if it is damaged */
+/**
+ * Reads the whole store.
+ * @throws UserError if it is damaged
+ */
 export async function readLogEnd({ directory }: LocalServer): Promise<LogEnd> {
   const store = await inspectOwnStore(directory);
   if (typeof store === 'string') throw new UserError(store);

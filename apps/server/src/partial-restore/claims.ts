@@ -56,7 +56,10 @@ export class ClaimRestorer {
     private readonly currentVolumes: readonly ClusterVolume[],
   ) {}
 
-  /** Decides what happens to the data of a claim, and changes nothing. @throws UserError */
+  /**
+   * Decides what happens to the data of a claim, and changes nothing.
+   * @throws UserError
+   */
   async plan(step: Step, part: Part, toNode: string | undefined): Promise<ClaimStep> {
     if (step.action === 'skip') return step;
     const savedName = boundVolume(step.saved.object);
@@ -113,7 +116,11 @@ export class ClaimRestorer {
     return { ...planned, note: `${planned.note}${pods.join('')}` };
   }
 
-  /** A replicated volume can start on any server. @returns the first that responds and has room. @throws the first one's UserError */
+  /**
+   * A replicated volume can start on any server.
+   * @returns the first that responds and has room
+   * @throws the first one's UserError
+   */
   private async reservePool(names: readonly string[], { spec }: PersistentVolume): Promise<Machine> {
     const failures: UserError[] = [];
     for (const name of new Set(names)) {

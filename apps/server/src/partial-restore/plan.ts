@@ -42,7 +42,10 @@ export function describeObject({ manifest: { kind, metadata } }: Step): string {
   return `${kind} ${[metadata?.namespace ?? [], metadata?.name].flat().join('/')}`;
 }
 
-/** Compares a part of a backup with the cluster, and changes nothing. @throws UserError if the part cannot be restored */
+/**
+ * Compares a part of a backup with the cluster, and changes nothing.
+ * @throws UserError if the part cannot be restored
+ */
 export async function planObjects(
   client: ObjectClient,
   contents: BackupContents,
@@ -78,7 +81,10 @@ export async function planObjects(
   return steps.sort((a, b) => creationRank(a.saved) - creationRank(b.saved));
 }
 
-/** @param found the namespace of that name in the cluster. @throws UserError if the part cannot be restored into it */
+/**
+ * @param found the namespace of that name in the cluster
+ * @throws UserError if the part cannot be restored into it
+ */
 export function checkNamespace(name: string, found: DeepReadonly<Namespace> | undefined, part: Part): void {
   if (found?.metadata?.deletionTimestamp !== undefined && !('node' in part))
     throw new UserError(`the namespace ${name} is being deleted; wait until it is gone, or use --as`);

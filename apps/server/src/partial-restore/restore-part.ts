@@ -116,7 +116,10 @@ async function restore(
   }
 }
 
-/** Refuses what can be refused without the backup, which may take hours to read. @throws UserError */
+/**
+ * Refuses what can be refused without the backup, which may take hours to read.
+ * @throws UserError
+ */
 async function checkRequest(
   client: ObjectClient,
   machines: RestoreMachines,

@@ -60,7 +60,10 @@ export class LogServiceHost implements OnApplicationBootstrap {
     return this.servers.current().find(({ name }) => name === lease?.spec?.holderIdentity);
   }
 
-  /** Takes the Lease for running the log service, and retries while the API is down. @throws LogsElsewhereError if another server has it */
+  /**
+   * Takes the Lease for running the log service, and retries while the API is down.
+   * @throws LogsElsewhereError if another server has it
+   */
   async claim(): Promise<void> {
     const { name } = this.local.self;
     const host = await this.withApi(async (client) => {

@@ -22,7 +22,11 @@ export function checkSupportedKeys({ values, options }: ClusterConfig): void {
   if (options.port === 0) throw new UserError('a server needs a fixed port for the API; set --port');
 }
 
-/** Checks the values that the supervisor itself uses. @param source names the settings in errors. @throws UserError */
+/**
+ * Checks the values that the supervisor itself uses.
+ * @param source names the settings in errors
+ * @throws UserError
+ */
 export async function checkServerSettings(config: ClusterConfig, source: string): Promise<void> {
   const { backupKeyFile, alertUrlFile, heartbeatUrlFile, tlsSan = [] } = config.options;
   timesOf(config, source, Date.now());

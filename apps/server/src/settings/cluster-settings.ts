@@ -75,7 +75,10 @@ export class ClusterSettings {
   }
 }
 
-/** @returns settings that have only the given values. @throws UserError */
+/**
+ * @returns settings that have only the given values
+ * @throws UserError
+ */
 function parseAssignments(assignments: readonly Assignment[]): ClusterConfig {
   try {
     const values = assignments.flatMap(([path, text]) => {

@@ -66,7 +66,10 @@ async function waitForRestart(cluster: ConfiguredCluster, { clock, signal }: Res
   );
 }
 
-/** Gives the servers the values from before an unfinished change. A server that fails does not stop the others. @throws UserError */
+/**
+ * Gives the servers the values from before an unfinished change. A server that fails does not stop the others.
+ * @throws UserError
+ */
 export async function undoChange(cluster: ConfiguredCluster, options: RestartOptions): Promise<void> {
   const needsRestart = new Map<string, boolean>();
   const broken = new Set<string>();

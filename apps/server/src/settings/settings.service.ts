@@ -67,7 +67,10 @@ export class SettingsService {
     return differing.map(({ path }) => path).filter((path) => !path.startsWith('backup'));
   }
 
-  /** Changes nothing. @throws UserError if this server could not run with the change */
+  /**
+   * Changes nothing.
+   * @throws UserError if this server could not run with the change
+   */
   async check(change: SettingsChange): Promise<void> {
     const { directory, self } = this.local;
     const drafts = join(directory.settingFiles, 'drafts');
@@ -130,7 +133,10 @@ function withTexts(values: Values, texts: Texts): Values {
   return changed;
 }
 
-/** Copies are named after their content, so an undo finds the earlier file unchanged. @returns the texts with the paths of the copies */
+/**
+ * Copies are named after their content, so an undo finds the earlier file unchanged.
+ * @returns the texts with the paths of the copies
+ */
 async function copyFiles({ texts, files }: SettingsChange, folder: string): Promise<Texts> {
   const copies: Record<string, string> = {};
   for (const [path, content] of Object.entries(files).filter(([key]) => keys.has(key))) {

@@ -1,6 +1,9 @@
 import { isDns1123Label, isDns1123Subdomain, UserError } from '#machinery';
 
-/** @param text `namespace/name` or `name`. @throws UserError */
+/**
+ * @param text `namespace/name` or `name`
+ * @throws UserError
+ */
 export function parseClaim(text: string, defaultNamespace: string): { namespace: string; name: string } {
   const [, namespace = defaultNamespace, name = ''] = /^(?:(.*)\/)?(.*)$/.exec(text) ?? [];
   return { namespace: validName(namespace, isDns1123Label), name: validName(name, isDns1123Subdomain) };

@@ -10,7 +10,10 @@ import {
   wellFormed,
 } from '#volumes/replicated';
 
-/** Empty in a cluster without pools. @param includesDeleted also those of deleted claims, retained or not */
+/**
+ * Empty in a cluster without pools.
+ * @param includesDeleted also those of deleted claims, retained or not
+ */
 export async function listReplicatedVolumes(
   client: ObjectClient,
   includesDeleted = false,

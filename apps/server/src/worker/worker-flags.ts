@@ -3,7 +3,10 @@ import { nodeAgent } from '../../../components';
 import { readLocalServer } from '../machine/local-server';
 import { networkVariables } from '../processes/process-commands';
 
-/** The flags that give a worker the servers and the network of this server's cluster, for `nestor node join`. @param namedServer the URL that the command has already */
+/**
+ * The flags that give a worker the servers and the network of this server's cluster, for `nestor node join`.
+ * @param namedServer the URL that the command has already
+ */
 export async function workerFlags(dataDir: string, namedServer: string): Promise<string[]> {
   const server = await readLocalServer(dataDir);
   const { OVERLAY } = server.config.environmentOf('node-agent');

@@ -7,7 +7,10 @@ import { storageBytes } from './space';
 /** The volume of a migrated claim has this prefix, and then the UID of the old claim. */
 export const migratedPrefix = 'replicated-';
 
-/** Reads the parameters of a StorageClass. @throws with the parameter that is wrong */
+/**
+ * Reads the parameters of a StorageClass.
+ * @throws with the parameter that is wrong
+ */
 export function parsePolicy(parameters: Readonly<Record<string, string>> = {}): VolumePolicy {
   const { standbys = '1', hourlySnapshots = '24', dailySnapshots = '7', failoverMaxAge, ...unknown } = parameters;
   const [other] = Object.keys(unknown);

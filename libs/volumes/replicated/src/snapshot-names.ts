@@ -1,4 +1,7 @@
-/** `g2-20260301T030005.123Z`. @param time in milliseconds since the epoch */
+/**
+ * `g2-20260301T030005.123Z`.
+ * @param time in milliseconds since the epoch
+ */
 export function snapshotName(generation: number, time: number): string {
   return `g${generation}-${new Date(time).toISOString().replace(/[-:]/g, '')}`;
 }

@@ -7,7 +7,10 @@ import { type DiscardPlan } from './plan';
 
 const WAIT_MS = 60_000;
 
-/** Resolves when the ready machines have deleted the data. The others do that when they return. @throws UserError */
+/**
+ * Resolves when the ready machines have deleted the data. The others do that when they return.
+ * @throws UserError
+ */
 export async function applyDiscard(client: ObjectClient, { data, tombstone }: DiscardPlan): Promise<void> {
   const key = { namespace: '', name: data.volume };
   const persistent = await findPersistentVolume(client, data.volume);

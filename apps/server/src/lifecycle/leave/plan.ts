@@ -172,7 +172,10 @@ function chooseDeparture({ self, force, isLast, isRunning, members, cluster }: L
   return { departure: force ? 'resign' : 'drain', remaining: members.length - 1 };
 }
 
-/** Everything of which this server may have the last copy. @param canMove a drain will move its volumes to their standbys */
+/**
+ * Everything of which this server may have the last copy.
+ * @param canMove a drain will move its volumes to their standbys
+ */
 function listData(facts: LeaveFacts, canMove: boolean): DataItem[] {
   const { localVolumes, heldVolumes = [], deletedVolumes = [], claims = {}, records, cluster } = facts;
   const inPool = Object.keys(typeof records === 'string' ? {} : records).flatMap((name): DataItem[] => {

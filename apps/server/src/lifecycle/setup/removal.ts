@@ -16,7 +16,10 @@ import { type Dialog } from '#terminal';
 import { hasPool, poolPaths, readRecords, removePool } from '../../volumes/pool/pool-files';
 import { removeUnit } from './systemd';
 
-/** Stops the supervisor, if it runs. @throws UserError if it has not stopped after 30 s */
+/**
+ * Stops the supervisor, if it runs.
+ * @throws UserError if it has not stopped after 30 s
+ */
 export async function stopServer(directory: ServerDirectory): Promise<void> {
   await stopHolder(directory);
   // The database outlives a supervisor that was killed. Without a cluster, one in this folder is somebody else's.
@@ -93,7 +96,10 @@ async function listScraps({ root }: ServerDirectory): Promise<string[]> {
   return own.filter((name) => name.startsWith(deletedPrefix) || (name === 'restore' && isUnused));
 }
 
-/** Without this lock, the rollback of a second command would delete the server of the first. @throws UserError if it is held */
+/**
+ * Without this lock, the rollback of a second command would delete the server of the first.
+ * @throws UserError if it is held
+ */
 export async function withSetupLock<T>({ root }: ServerDirectory, work: () => Promise<T>): Promise<T> {
   const mutex = await holdHostMutex(`server setup ${root}`);
   if (mutex === undefined) throw new UserError(`another command is creating a server in ${root}`);

@@ -139,7 +139,10 @@ export async function checkWritable(directory: Directory): Promise<void> {
     throw new Error('the pool is read-only; check dmesg and the free space of its disk, and then reboot the machine');
 }
 
-/** Empty without a pool. Mounts the pool's file if necessary. @throws if there is a pool that cannot be read */
+/**
+ * Empty without a pool. Mounts the pool's file if necessary.
+ * @throws if there is a pool that cannot be read
+ */
 export async function readRecords(directory: Directory): Promise<PoolRecords> {
   const { data, image, records, volumes } = poolPaths(directory);
   if ((await readlink(data).catch(ignoreMissing)) === undefined) return {};

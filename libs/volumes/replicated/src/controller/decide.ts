@@ -209,7 +209,10 @@ class Placement {
     return to === undefined ? undefined : { to };
   }
 
-  /** Adds standbys at once, and drops others only when the chosen ones have caught up. @param wanted a node that needs a copy */
+  /**
+   * Adds standbys at once, and drops others only when the chosen ones have caught up.
+   * @param wanted a node that needs a copy
+   */
   chooseStandbys(wanted: string): Partial<Pick<VolumeSpec, 'standbys' | 'retired'>> {
     const { volumes, primary } = this;
     const { machines, now } = this.situation;

@@ -80,7 +80,10 @@ export function becomeWritable(record: CopyRecord, spec: VolumeSpec, start: stri
   delete record.isDamaged;
 }
 
-/** `Writable` → `Writable`. @param followsRestart the disk may have gone back in time since the previous snapshot */
+/**
+ * `Writable` → `Writable`.
+ * @param followsRestart the disk may have gone back in time since the previous snapshot
+ */
 export function addOwnSnapshot(record: CopyRecord, snapshot: string, followsRestart: boolean): void {
   const previous = hasOwnSnapshot(record) ? parseSnapshot(record.current!).time : 0;
   if (previous === 0 || followsRestart)

@@ -62,7 +62,10 @@ export interface Disk {
   /** @param paths `volume/name` */
   remove(paths: readonly string[]): Promise<void>;
   save(records: PoolRecords): Promise<void>;
-  /** Nothing writes to the volumes during `work`. @returns false if that is not possible now */
+  /**
+   * Nothing writes to the volumes during `work`.
+   * @returns false if that is not possible now
+   */
   whilePaused(volumes: readonly string[], work: () => Promise<void>): Promise<boolean>;
 }
 

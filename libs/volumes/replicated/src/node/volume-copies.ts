@@ -226,7 +226,10 @@ export class VolumeCopies {
     });
   }
 
-  /** On a standby that has received all snapshots of the offer: makes them its copies, all or none. @param has as given to `pin` */
+  /**
+   * On a standby that has received all snapshots of the offer: makes them its copies, all or none.
+   * @param has as given to `pin`
+   */
   accept(primary: string, offer: Offer, has: SnapshotLists): Promise<void> {
     return this.lock.run(async () => {
       const isBasedOnDamage = offer.volumes.some(({ name }) => this.records[name]?.isDamaged && has[name]!.length > 0);
@@ -454,7 +457,10 @@ export class VolumeCopies {
     return { asOf: startedAt, volumes };
   }
 
-  /** btrfs cannot snapshot several subvolumes at once, so their writers pause. @returns whether it has taken them */
+  /**
+   * btrfs cannot snapshot several subvolumes at once, so their writers pause.
+   * @returns whether it has taken them
+   */
   private async takeSnapshots(names: readonly string[], { records, startedAt }: Pass): Promise<boolean> {
     const planned = names.map((name) => {
       const record = records[name]!;
