@@ -94,7 +94,7 @@ async function addLearner({ say }: Dialog, members: ServerMembers, address: stri
       return false;
     }
   });
-  if (!isAdded) throw failure;
+  if (!isAdded && failure !== undefined) throw failure;
 }
 
 function writeServers({ directory, self }: LocalServer, servers: readonly ServerAddress[]): Promise<void> {
