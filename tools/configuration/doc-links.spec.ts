@@ -56,8 +56,24 @@ test('each path of the repository that the docs name exists', () => {
   expect(broken).toEqual([]);
 });
 
+/** The pages in these folders of docs, by their paths in docs. */
+function docsIn(...folders: string[]): string[] {
+  return folders
+    .flatMap((folder) => readdirSync(join(root, 'docs', folder)).map((name) => `${folder}/${name}`))
+    .filter((path) => path.endsWith('.md'));
+}
+
+const readPage = (path: string): string => readFileSync(join(root, 'docs', path), 'utf8');
+
 test('the index lists every page', () => {
-  const index = readFileSync(join(root, 'docs/README.md'), 'utf8');
-  const names = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md') && name !== 'README.md');
-  expect(names.filter((name) => !index.includes(`(${name})`))).toEqual([]);
+  const index = readPage('README.md');
+  const all = docsIn('start', 'develop', 'operate', 'reference', 'internals');
+  expect(all.filter((path) => !index.includes(`(${path})`))).toEqual([]);
+});
+
+test('the manual has at most 25,000 words, and 1,500 on a page; exceptions belong in the reference', () => {
+  const countWords = (path: string): number => readPage(path).trim().split(/\s+/).length;
+  const manual = docsIn('start', 'develop', 'operate');
+  expect(manual.filter((path) => countWords(path) > 1500)).toEqual([]);
+  expect(manual.reduce((sum, path) => sum + countWords(path), 0)).toBeLessThanOrEqual(25_000);
 });
