@@ -24,6 +24,20 @@ const launcherRules = Object.entries(launchers).map(([name, allowed]) => ({
   to: { path: `^apps/(?!(${name}|${allowed})/|components[.]ts$)` },
 }));
 
+/** These libraries have one subject, and only its users may import them. Helpers for everyone are in #machinery, #host and #client. */
+const specialLibraries = {
+  terminal: 'apps/(nestor|local|server)',
+  images: 'apps/(nestor|local|composition|node-agent)|libs/(compose|runtime|snapshot)',
+  pki: 'apps/[^/]+|libs/(client|cluster|kinds|operator|process|serving)',
+};
+const specialLibraryRules = Object.entries(specialLibraries).map(([name, users]) => ({
+  name: `${name}-is-not-for-general-helpers`,
+  comment: 'Move the helper to #machinery, #host or #client.',
+  severity: 'error',
+  from: { path: '^(apps|libs)/', pathNot: `^(libs/(${name}|testing)|${users})/|[.](spec|contract|fixture)[.]ts$` },
+  to: { path: `^libs/${name}/index[.]ts$` },
+}));
+
 /** Layering: libs know nothing of apps, and components know nothing of each other. */
 module.exports = {
   forbidden: [
@@ -46,9 +60,10 @@ module.exports = {
       name: 'apps-by-their-index',
       severity: 'error',
       from: { path: '^apps/([^/]+)/' },
-      to: { path: '^apps/(server|local|composition|test-kit(/commands|))/src/', pathNot: '^apps/$1/' },
+      to: { path: '^apps/[^/]+/([^/]+/|)src/', pathNot: '^apps/$1/' },
     },
     ...gatewayRules,
+    ...specialLibraryRules,
     {
       name: 'gateway-folders-are-in-a-group',
       comment: 'Move the folder into one of the groups at the top of .dependency-cruiser.cjs.',

@@ -7,6 +7,8 @@ import { type ProgramResult, tryProgram } from '#host';
 const project = {
   '.dependency-cruiser.cjs': readFileSync(join(__dirname, '../../.dependency-cruiser.cjs'), 'utf8'),
   'tsconfig.json': '{}',
+  'apps/test-kit/src/inner.ts': '',
+  'libs/terminal/index.ts': '',
   'libs/x/src/a/leaf.ts': '',
   'libs/x/src/a/user.ts': "import type { T } from '../b/deep/type';",
   'libs/x/src/b/deep/type.ts': 'export type T = 1;',
@@ -20,7 +22,7 @@ function check(files: Record<string, string>): Promise<ProgramResult> {
     mkdirSync(dirname(join(cwd, path)), { recursive: true });
     writeFileSync(join(cwd, path), text);
   }
-  const args = [join(__dirname, '../../tools/layers/check-layers.mjs'), 'libs'];
+  const args = [join(__dirname, '../../tools/layers/check-layers.mjs'), 'apps', 'libs'];
   return tryProgram(process.execPath, args, { cwd }).finally(() => rmSync(cwd, { recursive: true }));
 }
 
@@ -35,6 +37,21 @@ describe('check:layers', () => {
     const { code, stdout } = await check({ 'libs/x/src/c/back.spec.ts': "import '../a/leaf'; import './missing';" });
     expect(stdout).toContain('not-to-unresolvable');
     expect(stdout).not.toContain('no-folder-cycle');
+    expect(code).toBe(1);
+  });
+
+  it('keeps the command line small, the index of the server narrow, and apps and libraries apart', async () => {
+    const names = Array.from({ length: 31 }, (_, index) => `name${index}`);
+    const { code, stdout } = await check({
+      'apps/nestor/src/large.ts': `import '../../test-kit/src/inner';${'\n'.repeat(6001)}`,
+      'apps/server/src/all.ts': '',
+      'apps/server/index.ts': `export {\n  ${names.join(',\n  ')},\n} from './src/all';`,
+      'libs/x/src/prints.ts': "import '../../terminal';",
+    });
+    expect(stdout).toContain('lines-of-apps/nestor: 6001, and the limit is 6000');
+    expect(stdout).toContain('exports-of-apps/server: 31, and the limit is 30');
+    expect(stdout).toContain('apps-by-their-index');
+    expect(stdout).toContain('terminal-is-not-for-general-helpers');
     expect(code).toBe(1);
   });
 });

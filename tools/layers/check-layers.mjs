@@ -1,8 +1,15 @@
-// Checks the folders in the arguments by the rules of .dependency-cruiser.cjs, and for cycles between sibling folders.
+// Checks the folders in the arguments by the rules of .dependency-cruiser.cjs, for cycles between sibling folders, and for the
+// sizes of the command line and of the server's index.
 // dependency-cruiser's own `scope: 'folder'` counts tests, and misses cycles that lead through subfolders.
+import { readFileSync } from 'node:fs';
 import { cruise, format } from 'dependency-cruiser';
 import readOptions from 'dependency-cruiser/config-utl/extract-depcruise-options';
 import readTsConfig from 'dependency-cruiser/config-utl/extract-ts-config';
+
+/** The command line parses, asks and prints. What decides or acts belongs to a library, or to the app that owns it. */
+const MAX_CLI_LINES = 6000;
+/** The server offers whole operations, and not their steps. */
+const MAX_SERVER_EXPORTS = 30;
 
 const isSource = (file) => /^(apps|libs)\//.test(file) && !/\.(spec|contract|fixture)\.tsx?$/.test(file);
 
@@ -45,3 +52,18 @@ function reportCycles(folder, path) {
 }
 
 for (const folder of graph.keys()) reportCycles(folder, []);
+
+function checkLimit(rule, count, limit) {
+  if (count <= limit) return;
+  console.log(`error ${rule}: ${count}, and the limit is ${limit}`);
+  process.exitCode = 1;
+}
+
+const sources = result.modules.map(({ source }) => source).filter(isSource);
+const textOf = (pattern) => sources.flatMap((file) => (pattern.test(file) ? readFileSync(file, 'utf8') : [])).join('');
+checkLimit('lines-of-apps/nestor', textOf(/^apps\/nestor\//).split('\n').length - 1, MAX_CLI_LINES);
+const serverIndex = textOf(/^apps\/server\/index\.ts$/);
+const names = [...serverIndex.matchAll(/^export (?:type )?\{([^}]*)\}/gm)].flatMap(([, list]) =>
+  list.match(/[^,\s][^,]*/g),
+);
+checkLimit('exports-of-apps/server', /^export \*/m.test(serverIndex) ? Infinity : names.length, MAX_SERVER_EXPORTS);
