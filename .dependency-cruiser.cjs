@@ -28,7 +28,7 @@ const launcherRules = Object.entries(launchers).map(([name, allowed]) => ({
 const specialLibraries = {
   terminal: 'apps/(nestor|local|server)',
   images: 'apps/(nestor|local|composition|node-agent)|libs/(compose|runtime|snapshot)',
-  pki: 'apps/[^/]+|libs/(client|cluster|kinds|operator|process|serving)',
+  pki: 'apps/[^/]+|libs/(client|cluster|dashboard-access|kinds|operator|process|serving)',
 };
 const specialLibraryRules = Object.entries(specialLibraries).map(([name, users]) => ({
   name: `${name}-is-not-for-general-helpers`,

@@ -37,7 +37,6 @@ export {
   ensureDataDirectory,
 } from './src/data-directory/data-directory';
 export {
-  clustersFolder,
   configHeader,
   deletedPrefix,
   type DirectoryContents,

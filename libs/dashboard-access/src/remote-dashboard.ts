@@ -6,8 +6,7 @@ import { pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { type ClusterAccess, streamOptionsOf } from '#client';
 import { messageOfResponse } from '#client/streams';
-import { errorMessage, pollUntil, systemClock, UserError } from '#machinery';
-import { terminalText } from '#terminal';
+import { errorMessage, pollUntil, systemClock, terminalText, UserError } from '#machinery';
 import { START_MS } from './local-dashboard';
 
 /** A server's response to a request to start the dashboard. */

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { type DataDirectory } from '#cluster';
 import { exists, ignoreCodes, readPrivateFile } from '#host';
 import { packDirectory, packFile, packTree } from '#images/tar';
-import { terminalText } from '#terminal';
+import { terminalText } from '#machinery';
 
 /** A volume of the class `local-path`, as the node agent keeps it. */
 export interface LocalVolume {

@@ -135,6 +135,6 @@ export async function createDecryptor(
   const own = files['components.gateway.ENCRYPTION_PROVIDER_CONFIG'];
   const configuration = own === undefined ? generated : Buffer.from(own, 'base64').toString();
   if (configuration === undefined) return (_, value) => value;
-  const { decryptWith } = await import('../../../gateway/src/storage/encryption/index.js');
+  const { decryptWith } = await import('../../../gateway/index.js');
   return decryptWith(configuration);
 }

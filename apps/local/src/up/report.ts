@@ -1,6 +1,7 @@
 import { dirname, join } from 'node:path';
 import { type ClusterReport, dataDirectory } from '#cluster';
-import { type OutputOptions, printJson, terminalText } from '#terminal';
+import { terminalText } from '#machinery';
+import { type OutputOptions, printJson } from '#terminal';
 import { describeNextSteps } from './next-steps';
 import { summarize } from './summary';
 

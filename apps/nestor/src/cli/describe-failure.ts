@@ -1,6 +1,5 @@
 import { KubeconfigError } from '#client';
-import { ApiError, errorMessage, isObject } from '#machinery';
-import { terminalText } from '#terminal';
+import { ApiError, errorMessage, isObject, terminalText } from '#machinery';
 
 /** What to print for an error that ends a command: a message for failures of the cluster or the machine, and for a bug its stack trace. */
 export function describeFailure(error: unknown): unknown {

@@ -12,8 +12,7 @@ import {
   namedDirectories,
   ownNamespace,
 } from '#cluster';
-import { UserError } from '#machinery';
-import { terminalText } from '#terminal';
+import { terminalText, UserError } from '#machinery';
 import { hasOption, selectsCluster } from './cluster-options';
 
 interface Flags {

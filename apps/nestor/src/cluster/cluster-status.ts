@@ -1,4 +1,5 @@
-import { alignColumns, terminalText } from '#terminal';
+import { terminalText } from '#machinery';
+import { alignColumns } from '#terminal';
 import { type ClusterStatus, findDifferences, type ServerStatus } from '../../../server';
 import { describeSummaries } from '../volume/list';
 

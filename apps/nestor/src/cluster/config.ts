@@ -1,6 +1,6 @@
 import { ask, dataDirectory } from '#cluster';
-import { withoutPasswords } from '#machinery';
-import { alignColumns, terminalText } from '#terminal';
+import { terminalText, withoutPasswords } from '#machinery';
+import { alignColumns } from '#terminal';
 import { changesOf, clusterSchema, ineffectiveValues, keys, resolveConfig } from '../../../composition';
 import { explainStartError } from '../../../local';
 import { type UpOptions } from './up';

@@ -1,7 +1,8 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { kubeconfigPaths } from '#client';
 import { dataDirectory, type DataDirectory, namedDirectories } from '#cluster';
-import { alignColumns, printJson, terminalText } from '#terminal';
+import { terminalText } from '#machinery';
+import { alignColumns, printJson } from '#terminal';
 import { inspectCluster, readKubeconfigDocument } from '../../../local';
 
 /** Prints the clusters of this user, running or not. */

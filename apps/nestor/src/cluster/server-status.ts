@@ -1,6 +1,6 @@
 import { serverDirectory } from '#cluster';
-import { UserError } from '#machinery';
-import { type OutputOptions, printJson, terminalText } from '#terminal';
+import { terminalText, UserError } from '#machinery';
+import { type OutputOptions, printJson } from '#terminal';
 import { clusterStatus } from '../../../server';
 import { describeCluster } from './cluster-status';
 

@@ -1,7 +1,6 @@
 import { relative } from 'node:path';
 import { ComposeError, objectName, type Position, type ProjectOptions, type Warn } from '#compose';
-import { appendTo, UserError } from '#machinery';
-import { terminalText } from '#terminal';
+import { appendTo, terminalText, UserError } from '#machinery';
 
 /** The name that a warning is about. It affects only the layout. */
 const subjectPattern = /(?<=^(?:services|networks|volumes|configs|secrets)\.|^the variable )[\w-]+/;

@@ -2,8 +2,7 @@ import { relative, sep } from 'node:path';
 import { version } from '#cluster';
 import { formatCauses, formatRef } from '#diagnosis';
 import { type CheckReport, type LocatedCause, type Location } from '#diagnosis/check';
-import { countOf } from '#machinery';
-import { terminalText } from '#terminal';
+import { countOf, terminalText } from '#machinery';
 
 const levels = { critical: 'error', warning: 'warning' } as const;
 const at = ({ file, line }: Location): string => `${terminalText(file)}:${line}:`;

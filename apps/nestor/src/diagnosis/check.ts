@@ -6,8 +6,8 @@ import {
   readSuppressions,
   suppress,
 } from '#diagnosis/check';
-import { isDns1123Label, parseQuantity, QuantityError, UserError } from '#machinery';
-import { printJson, terminalText } from '#terminal';
+import { isDns1123Label, parseQuantity, QuantityError, terminalText, UserError } from '#machinery';
+import { printJson } from '#terminal';
 import { startSimulatedCluster } from '../../../test-kit/commands';
 import { githubLines, textLines, toSarif } from './check-formats';
 import { exitByCauses } from './exit-code';

@@ -4,8 +4,8 @@ import { type AdministratorOptions } from '#cluster';
 import { formatCauses, formatRef, type Unread } from '#diagnosis';
 import { Inquiry, objectNames, type Report } from '#diagnosis/why';
 import { inspectorFor } from '#inspection';
-import { countOf, groupBy, hasReason, systemClock, UserError } from '#machinery';
-import { alignColumns, type OutputOptions, printJson, terminalText } from '#terminal';
+import { countOf, groupBy, hasReason, systemClock, terminalText, UserError } from '#machinery';
+import { alignColumns, type OutputOptions, printJson } from '#terminal';
 import { callerAccess } from '../options/caller';
 import { exitByCauses } from './exit-code';
 

@@ -13,8 +13,8 @@ import {
 } from '#images/build';
 import { shortId } from '#images/pins';
 import type { RemoteImages } from '#images/remote';
-import { countOf, UserError } from '#machinery';
-import { alignColumns, type OutputOptions, printJson, terminalText } from '#terminal';
+import { countOf, terminalText, UserError } from '#machinery';
+import { alignColumns, type OutputOptions, printJson } from '#terminal';
 import { ClusterImages, type PullOptions } from '../../../local/images';
 import { type ImageOptions, usesUploads } from './image-options';
 import { terminalReporter } from './terminal-reporter';

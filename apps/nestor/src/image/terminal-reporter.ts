@@ -1,6 +1,6 @@
 import { type ImageReporter } from '#images/build';
-import { systemClock } from '#machinery';
-import { ProgressLine, progressStdio, terminalText } from '#terminal';
+import { systemClock, terminalText } from '#machinery';
+import { ProgressLine, progressStdio } from '#terminal';
 
 export const terminalReporter: ImageReporter = {
   say: (text) => console.log(text),

@@ -10,8 +10,7 @@ import {
   readStoredEntries,
   startLocalLogService,
 } from '#log-search';
-import { UserError } from '#machinery';
-import { terminalText } from '#terminal';
+import { terminalText, UserError } from '#machinery';
 
 interface LogsOptions extends AdministratorOptions, Omit<LogSearch, 'query' | 'namespace'> {
   readonly namespace?: string;

@@ -1,6 +1,6 @@
 import { type AdministratorOptions } from '#cluster';
-import { formatBytes } from '#machinery';
-import { alignColumns, type OutputOptions, printJson, terminalDialog, terminalText } from '#terminal';
+import { formatBytes, terminalText } from '#machinery';
+import { alignColumns, type OutputOptions, printJson, terminalDialog } from '#terminal';
 import { describeAge, type VolumeSummary } from '#volumes/replicated';
 import { ClaimSnapshots, VolumeOperations } from '../../../server';
 

@@ -1,4 +1,4 @@
-import { terminalText } from '#terminal';
+import { terminalText } from '#machinery';
 import { formatProblem } from '../health/problems';
 import { type Alert, causePrefix } from './ledger';
 

@@ -1,4 +1,4 @@
-import { terminalText } from '#terminal';
+import { terminalText } from '#machinery';
 
 const MAX_MESSAGES = 5;
 const MAX_LENGTH = 600;

@@ -9,9 +9,10 @@ import {
   isDns1123Label,
   objectKey,
   systemClock,
+  terminalText,
   UserError,
 } from '#machinery';
-import { type Dialog, terminalText } from '#terminal';
+import { type Dialog } from '#terminal';
 import {
   parseSnapshot,
   replicated,

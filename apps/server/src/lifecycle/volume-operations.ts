@@ -1,6 +1,6 @@
 import { type AdministratorOptions, asAdministrator } from '#cluster';
-import { formatKey, ignoring, objectKey, systemClock, UserError } from '#machinery';
-import { type Dialog, terminalText } from '#terminal';
+import { formatKey, ignoring, objectKey, systemClock, terminalText, UserError } from '#machinery';
+import { type Dialog } from '#terminal';
 import { replicatedVolumes, summarizeVolumes, type VolumeSummary } from '#volumes/replicated';
 import { readClaimFacts } from '../unclaimed/read-claim-facts';
 import { findUnclaimedData, type UnclaimedData } from '../unclaimed/unclaimed-data';

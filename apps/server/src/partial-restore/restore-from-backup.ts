@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { addAbortSignal, Readable } from 'node:stream';
-import { countOf, isDns1123Label, isDns1123Subdomain, UserError } from '#machinery';
-import { type Dialog, terminalText, withInterruption } from '#terminal';
+import { countOf, isDns1123Label, isDns1123Subdomain, terminalText, UserError } from '#machinery';
+import { type Dialog, withInterruption } from '#terminal';
 import { backupAt, type LocationOptions, locationOptionsOf, readKey, withLocation } from '../backup/open-location';
 import { readBackup } from '../backup/read-backup';
 import { readLocalServer } from '../machine/local-server';

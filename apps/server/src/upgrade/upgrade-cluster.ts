@@ -1,6 +1,6 @@
 import { version } from '#cluster';
-import { errorMessage, systemClock, UserError } from '#machinery';
-import { type Dialog, terminalText, withInterruption } from '#terminal';
+import { errorMessage, systemClock, terminalText, UserError } from '#machinery';
+import { type Dialog, withInterruption } from '#terminal';
 import { type BackupGaps } from '../backup/backup-catalog';
 import { type LocalServer, readLocalServer } from '../machine/local-server';
 import { withClusterLock } from '../machine/store-lock';

@@ -1,6 +1,5 @@
-import { errorMessage, UserError } from '#machinery';
+import { errorMessage, terminalText, UserError } from '#machinery';
 import { tryProgram } from '#host';
-import { terminalText } from '#terminal';
 import { largestInput } from './manifests';
 
 const LIMIT_MS = 300_000;

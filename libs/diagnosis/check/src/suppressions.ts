@@ -1,7 +1,6 @@
 import { type Deployment } from '#api';
 import { type Cause, english, formatRef, likelyName } from '#diagnosis';
-import { isObject, UserError } from '#machinery';
-import { terminalText } from '#terminal';
+import { isObject, terminalText, UserError } from '#machinery';
 import { type CheckResult, type LocatedCause } from './check-manifests';
 import { type Manifest } from './manifests';
 

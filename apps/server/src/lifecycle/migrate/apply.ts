@@ -1,7 +1,6 @@
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
-import { ignoring, objectKey, parseKey, UserError } from '#machinery';
-import { terminalText } from '#terminal';
+import { ignoring, objectKey, parseKey, terminalText, UserError } from '#machinery';
 import { newPersistentVolume, replicatedVolumes } from '#volumes/replicated';
 import {
   createBoundClaim,
