@@ -62,6 +62,11 @@ describeWith(
       await expectClosedPort('10.0.0.11');
     });
 
+    it('accepts acmeEmail alone, since the ingress is on', async () => {
+      const script = 'sudo nestor server config set acmeEmail=ops@example.com';
+      expect(await run({ host: 'host1', script })).not.toContain('Restarting');
+    });
+
     it('serves an image from the laptop over HTTPS', async () => {
       await follow('Connect the laptop');
       await lab.sh('host4', `install -o 65534 ${lab.path('host1', '../prod.kubeconfig')} ${home}`);

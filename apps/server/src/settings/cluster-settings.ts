@@ -39,7 +39,9 @@ export class ClusterSettings {
     const local = await readLocalServer(this.dataDir);
     const given = parseAssignments(assignments);
     checkSupportedKeys(given);
-    await checkServerSettings(given, source);
+    // ACME needs the ingress, which may be on already. Other saved values must not keep a change from correcting them.
+    const ingress = [...local.config.values].filter(([path]) => path === 'ingress');
+    await checkServerSettings(new ClusterConfig(new Map([...ingress, ...given.values])), source);
     const paths = assignments.map(([path]) => path);
     const texts = Object.fromEntries(paths.map((path) => [path, given.values.get(path)?.text ?? null]));
     const cluster = configuredCluster(local, { texts, files: readNamedFiles(given.values) });
