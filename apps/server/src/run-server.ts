@@ -36,10 +36,7 @@ export interface RunningServer {
   stop(): void;
 }
 
-/**
- * Locks the data directory and starts its supervisor.
- * @throws UserError
- */
+/** Locks the data directory and starts its supervisor. Fails with a UserError. */
 export async function startServer(dataDir: string): Promise<RunningServer> {
   const local = await readLocalServer(dataDir);
   const { directory, self, config } = local;

@@ -9,10 +9,7 @@ export interface Reading {
   readonly value: number;
 }
 
-/**
- * Finds a metric by the default names of prometheus-adapter.
- * @param labels selects series
- */
+/** Finds a metric by the default names of prometheus-adapter, in the series that `labels` selects. */
 export function readMetric(
   text: string,
   metric: string,

@@ -43,10 +43,7 @@ export class PodMetricsReader {
 
   constructor(private readonly options: PodMetricsReaderOptions) {}
 
-  /**
-   * The sum of a metric's series on all pages of a pod.
-   * @param labels selects series of the pod
-   */
+  /** The sum of the series of a metric that `labels` selects, on all pages of a pod. */
   async read(
     pod: DeepReadonly<Pod>,
     targets: readonly ScrapeTarget[],

@@ -58,11 +58,7 @@ export function replicasForUtilization(
   return { ...count, utilization };
 }
 
-/**
- * For a target value per pod.
- * @param target in thousandths
- * @param resource undefined for custom metrics
- */
+/** For a `target` value per pod, in thousandths. `resource` is undefined for custom metrics. */
 export function replicasForAverage(
   state: TargetState,
   metrics: PodMetrics,

@@ -24,10 +24,7 @@ export class Launcher {
     this.supplied = { ...this.supplied, ...values };
   }
 
-  /**
-   * The user's settings take precedence over `defaults`, and `forced` over the user's.
-   * @throws SettingsError
-   */
+  /** The user's settings take precedence over `defaults`, and `forced` over the user's. Fails with a SettingsError. */
   settingsOf<T extends SettingsTable>(
     component: Declaration<T>,
     defaults: Values = {},

@@ -22,10 +22,7 @@ export class Connection {
     };
   }
 
-  /**
-   * Resolves with the response when its header has arrived.
-   * @param idleMs time limit for each silence, also within the body
-   */
+  /** Resolves when the response's header has arrived. `idleMs` limits each silence, also within the body. */
   open(path: string, idleMs: number, signal: AbortSignal): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
       const request = get(this.server + path, { ...this.common, signal, timeout: idleMs }, resolve);

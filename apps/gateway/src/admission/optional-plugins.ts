@@ -3,10 +3,7 @@ import { type OptionalPlugin } from '../config';
 
 const optionalPlugins: readonly OptionalPlugin[] = ['ExtendedResourceToleration'];
 
-/**
- * Reads upstream's `--enable-admission-plugins`.
- * @throws SettingsError for plugins that are unknown or always on
- */
+/** Reads upstream's `--enable-admission-plugins`. Throws a SettingsError for plugins that are unknown or always on. */
 export function parseEnabledPlugins(names: readonly string[]): ReadonlySet<OptionalPlugin> {
   return new Set(
     names.map((name) => {

@@ -50,10 +50,7 @@ export function canServe(port: number, { listeners }: RoutingTable): boolean {
   return listener.clientAuthentication === undefined && (listener.certificates ?? []).length <= maximumCertificates;
 }
 
-/**
- * @param ports that nginx serves
- * @param fallback for clients that ask for no name or an unknown one
- */
+/** nginx serves `ports`. Clients that ask for no name or an unknown one get `fallback`. */
 export function planFor(table: RoutingTable, ports: readonly number[], fallback: Certificate | undefined): Plan {
   const certificates: string[] = [];
   const listeners = table.listeners.filter(({ port }) => ports.includes(port));

@@ -9,10 +9,7 @@ import { rewrittenTarget } from './policies/rewrites';
 import { type RoutedRequest } from './routed-request';
 import { type UpstreamRequest } from './upstream';
 
-/**
- * The request that the backend gets.
- * @param copiedFields from the authentication service
- */
+/** The request that the backend gets. `copiedFields` come from the authentication service. */
 export function forwardedRequest(
   routed: RoutedRequest,
   changes: readonly Changes[],

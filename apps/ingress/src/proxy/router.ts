@@ -13,10 +13,7 @@ export class Router {
     for (const host of hosts) this.hosts.set(host.name, new HostRouter(host), host.matchesSubdomains === true);
   }
 
-  /**
-   * @param name in lower case, without port
-   * @param path as of `matchedPath`
-   */
+  /** `name` is in lower case and has no port. `path` is a result of `matchedPath`. */
   find(name: string, path: string, request: Request): CompiledRoute | undefined {
     return this.hosts.find(name)?.find(path, request);
   }

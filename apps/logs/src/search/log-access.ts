@@ -17,10 +17,7 @@ export class LogAccess {
     this.access = new DelegatedAccess(dependencies);
   }
 
-  /**
-   * @param namespace undefined: all
-   * @throws Forbidden
-   */
+  /** An undefined `namespace` means all namespaces. Fails with Forbidden. */
   async check(request: IncomingMessage, namespace = ''): Promise<void> {
     const user = this.proxies.userOf(request);
     if (user === undefined) throw unauthorized();

@@ -39,10 +39,7 @@ export class PodAddressPool {
     return ipv6 !== undefined && this.ipv6 !== undefined && ipv6 !== this.deriveIpv6(ip);
   }
 
-  /**
-   * @param cidr must satisfy `isUsablePodCidr`
-   * @param ipv6Cidr the node's second podCIDR, if it has one
-   */
+  /** `cidr` must satisfy `isUsablePodCidr`. `ipv6Cidr` is the node's second podCIDR, if it has one. */
   configure(cidr: string, ipv6Cidr?: string): void {
     const block = parseBlock(ipv6Cidr ?? '');
     this.ipv6 = block?.family === 'IPv6' ? block : undefined;

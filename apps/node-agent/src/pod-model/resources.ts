@@ -97,10 +97,7 @@ export function withAllocation(pod: PodObject, allocation: Allocation): PodObjec
   };
 }
 
-/**
- * `allocatedResources` and `resources` of a container status.
- * @param actual undefined if the container does not run
- */
+/** `allocatedResources` and `resources` of a container status. `actual` is undefined unless the container runs. */
 export function resourceStatus(allocated: Resources = {}, actual?: Resources): Partial<ContainerStatus> {
   const { requests } = allocated;
   const reported: Record<string, Record<string, string>> = {};

@@ -69,10 +69,7 @@ export interface HookTarget extends Omit<ProbeTarget, 'ip'> {
   readonly ip: string | undefined;
 }
 
-/**
- * Runs a postStart or preStop hook. Rejects if it fails.
- * @param wait sleeps for a `sleep` hook
- */
+/** Runs a postStart or preStop hook, and rejects if it fails. A `sleep` hook calls `wait`. */
 export async function runHook(
   runtime: ContainerRuntime,
   hook: DeepReadonly<LifecycleHandler>,

@@ -14,10 +14,7 @@ export interface TeamStatus {
   readonly pendingPods: number;
 }
 
-/**
- * The teams that have pods, those with the most usage first.
- * @param pending the number of waiting pods by namespace
- */
+/** The teams that have pods, those with the most usage first. `pending` counts the waiting pods by namespace. */
 export function teamStatuses(ledger: TeamLedger, pending: ReadonlyMap<string, number>): TeamStatus[] {
   const waiting = new Map<Team, number>();
   for (const [namespace, count] of pending) {

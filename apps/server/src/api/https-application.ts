@@ -46,10 +46,7 @@ export function createHttpsApplication(
   return NestFactory.create(guarded, adapter, { logger: false, abortOnError: false, bodyParser: false });
 }
 
-/**
- * Runs the start hooks, and opens the port.
- * @throws UserError
- */
+/** Runs the start hooks, and opens the port. Fails with a UserError. */
 export async function listen(application: INestApplication, address: string): Promise<void> {
   await application.init();
   await application.listen(serverPorts.supervisor, address).catch((error: unknown) => {

@@ -49,20 +49,14 @@ export async function writeState(store: KeyValueStore, server: LocalServer, stat
   await store.put({ key: storeKeyOf(server, 'backups'), value: Buffer.from(JSON.stringify(state)) });
 }
 
-/**
- * Undefined if this server takes no scheduled backups.
- * @throws UserError if the schedule is invalid
- */
+/** Undefined if this server takes no scheduled backups. Throws a UserError if the schedule is invalid. */
 export async function scheduleOf({ directory, config }: LocalServer, key?: ScheduleKey): Promise<Schedule | undefined> {
   const { mtimeMs: since } = await stat(directory.configFile);
   const times = timesOf(config, directory.configFile, since, key);
   return times && { times, since };
 }
 
-/**
- * @param source names the settings in the error
- * @throws UserError if the schedule is invalid
- */
+/** Throws a UserError if the schedule is invalid. `source` names the settings in that error. */
 export function timesOf(
   { options }: ClusterConfig,
   source: string,

@@ -93,10 +93,7 @@ function readSetting(file: string, what: string): Promise<string> {
   });
 }
 
-/**
- * Splits the URL or path of a backup.
- * @throws UserError if it names a folder
- */
+/** Splits the URL or path of a backup. Throws a UserError if it names a folder. */
 export function backupAt(backup: string): { readonly url: string; readonly location: string; readonly name: string } {
   const url = absoluteLocation(backup);
   const [, location = '', name = ''] = /^(.*[^/]\/+|\/)([^/]*)$/.exec(url) ?? [];

@@ -62,10 +62,7 @@ export class KeysService implements OnModuleInit {
     return this.changes.run(() => this.enterPhase(wanted));
   }
 
-  /**
-   * Updates certificates and `nats.conf` for the current servers.
-   * @returns the names of the new certificates
-   */
+  /** Updates certificates and `nats.conf` for the current servers. Returns the names of the new certificates. */
   private refreshKeys(): Promise<readonly string[]> {
     return this.updates.run(async () => {
       const issued = await ensureServerKeys(this.local, this.servers.current());

@@ -57,10 +57,7 @@ export async function readReadiness(client: ObjectClient): Promise<(node: string
   return (node) => items.some(({ metadata, status }) => metadata?.name === node && isConditionTrue(status, 'Ready'));
 }
 
-/**
- * @param check returns what has not happened yet, or undefined
- * @throws UserError with its last result
- */
+/** `check` returns what has not happened yet, or undefined. Fails with a UserError that has its last result. */
 export async function waitUntil(limitMs: number, check: () => Promise<string | undefined>): Promise<void> {
   let missing: string | undefined;
   await pollUntil(systemClock, { timeoutMs: limitMs, intervalMs: POLL_MS }, async () => {
@@ -80,10 +77,7 @@ export async function retainVolume(client: ObjectClient, name: string): Promise<
   await client.patch(resources.persistentVolumes, { namespace: '', name }, 'merge', retain);
 }
 
-/**
- * Resolves when the claim with this UID is gone.
- * @throws UserError
- */
+/** Resolves when the claim with this UID is gone. Fails with a UserError. */
 export async function deleteClaim(client: ObjectClient, key: ObjectKey, uid: string): Promise<void> {
   await ignoring(client.delete(resources.persistentVolumeClaims, key, { preconditions: { uid } }), 'NotFound');
   await waitUntil(WAIT_MS, async () =>
@@ -128,11 +122,7 @@ export function findPersistentVolume(
   return ignoring(client.get(resources.persistentVolumes, { namespace: '', name }), 'NotFound');
 }
 
-/**
- * Asks a node agent to change a local volume.
- * @returns the node's records afterwards
- * @throws UserError
- */
+/** Asks a node agent to change a local volume, and returns the node's records afterwards. Fails with a UserError. */
 export async function askNode(
   client: ObjectClient,
   name: string,

@@ -36,10 +36,7 @@ export interface MovePlan {
 /** Includes the election of another controller, if a lost machine had the leader. */
 const SWITCH_MS = 90_000;
 
-/**
- * @param key of a claim, or with the name of a volume that has none
- * @throws UserError
- */
+/** `key` names a claim, or a volume that has no claim. Fails with a UserError. */
 export async function readVolume(client: ObjectClient, key: ObjectKey): Promise<ReplicatedVolume> {
   const released = await findVolume(client, key.name);
   return released?.spec.isReleased ? released : (await readClaim(client, key)).volume;

@@ -141,10 +141,7 @@ export class VolumeOperations {
     });
   }
 
-  /**
-   * Prints the plan, and asks whether to apply it.
-   * @param question absent if the plan only creates objects
-   */
+  /** Prints the plan, and asks whether to apply it. `question` is absent if the plan only creates objects. */
   private async mayApply(
     lines: readonly string[],
     question: string | undefined,

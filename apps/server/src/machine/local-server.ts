@@ -41,10 +41,7 @@ export abstract class LocalServer {
   abstract readonly config: ClusterConfig;
 }
 
-/**
- * The server need not run.
- * @throws UserError if the directory has no server, or its `cluster.yaml` is invalid
- */
+/** The server need not run. Throws a UserError if the directory has no server, or its `cluster.yaml` is invalid. */
 export async function readLocalServer(dataDir: string): Promise<LocalServer> {
   const directory = serverDirectory(dataDir);
   const self = readServerIdentity(directory);

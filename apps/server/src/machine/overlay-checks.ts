@@ -10,10 +10,7 @@ export function findOverlayPort(config: ClusterConfig): number | undefined {
   return { vxlan: VXLAN_PORT, wireguard: wireGuard.port }[OVERLAY];
 }
 
-/**
- * Changes nothing.
- * @throws UserError if this server cannot run the cluster's overlay
- */
+/** Changes nothing. Throws a UserError if this server cannot run the cluster's overlay. */
 export async function checkOverlay(config: ClusterConfig, { runtime }: ServerIdentity): Promise<void> {
   const { OVERLAY } = config.environmentOf('node-agent');
   const path = 'components.node-agent.OVERLAY';

@@ -22,10 +22,7 @@ export function clusterPorts(apiPort: number): Map<number, string> {
   ]);
 }
 
-/**
- * Listens on all ports that a server needs while `use` runs.
- * @throws UserError if one is in use
- */
+/** Listens on all ports that a server needs while `use` runs. Throws a UserError if one is in use. */
 export async function withServerPorts<T>(config: ClusterConfig, use: () => Promise<T>): Promise<T> {
   const ports = clusterPorts(config.options.port);
   for (const [name, port] of Object.entries(healthPorts)) ports.set(port, `the health checks of ${name}`);
@@ -51,10 +48,7 @@ export async function withServerPorts<T>(config: ClusterConfig, use: () => Promi
   }
 }
 
-/**
- * Connects to each port.
- * @returns the reasons of the failures, by port
- */
+/** Connects to each port. Returns the reasons of the failures, by port. */
 export async function unreachablePorts(host: string, ports: readonly number[]): Promise<Record<number, string>> {
   const failures: Record<number, string> = {};
   await Promise.all(

@@ -11,10 +11,7 @@ export const RESTART_CODE = 75;
 /** Time for the response to leave before the supervisor closes its connections. */
 export const RESTART_DELAY_MS = 100;
 
-/**
- * Runs the installed `nestor`, and resolves with its output.
- * @throws UserError
- */
+/** Runs the installed `nestor`, and resolves with its output. Fails with a UserError. */
 export async function runInstalled(args: readonly string[], signal: AbortSignal): Promise<string> {
   const fail = (reason: unknown): never => {
     throw new UserError(`the installed version cannot start: ${errorMessage(reason)}`);

@@ -52,10 +52,7 @@ export class JoinClient {
     private readonly caPem: string,
   ) {}
 
-  /**
-   * Finds a server of the token that responds.
-   * @throws UserError
-   */
+  /** Finds a server of the token that responds. Fails with a UserError. */
   static async connect(token: JoinToken, signal: AbortSignal): Promise<JoinClient> {
     const failures: string[] = [];
     for (const address of token.addresses) {

@@ -69,10 +69,7 @@ async function sendLineage(
   }
 }
 
-/**
- * Marks this server as superseded if the other one knows a later recovery.
- * @returns whether it does
- */
+/** Marks this server as superseded if the other one knows a later recovery. Returns whether it does. */
 export async function yieldToNewer(local: LocalServer, { cluster, recoveries }: Lineage): Promise<boolean> {
   if (cluster !== local.cluster.name || compareRecoveries(recoveries, local.self.recoveries) !== 'newer') return false;
   await updateIdentity(local, { recoveries, isSuperseded: true });
@@ -95,10 +92,7 @@ export interface LogEnd {
   readonly isVoter: boolean;
 }
 
-/**
- * Reads the whole store.
- * @throws UserError if it is damaged
- */
+/** Reads the whole store. Throws a UserError if it is damaged. */
 export async function readLogEnd({ directory }: LocalServer): Promise<LogEnd> {
   const store = await inspectOwnStore(directory);
   if (typeof store === 'string') throw new UserError(store);

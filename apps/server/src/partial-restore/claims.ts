@@ -56,10 +56,7 @@ export class ClaimRestorer {
     private readonly currentVolumes: readonly ClusterVolume[],
   ) {}
 
-  /**
-   * Decides what happens to the data of a claim, and changes nothing.
-   * @throws UserError
-   */
+  /** Decides what happens to the data of a claim, and changes nothing. Fails with a UserError. */
   async plan(step: Step, part: Part, toNode: string | undefined): Promise<ClaimStep> {
     if (step.action === 'skip') return step;
     const savedName = boundVolume(step.saved.object);

@@ -81,10 +81,7 @@ export async function planObjects(
   return steps.sort((a, b) => creationRank(a.saved) - creationRank(b.saved));
 }
 
-/**
- * @param found the namespace of that name in the cluster
- * @throws UserError if the part cannot be restored into it
- */
+/** Throws a UserError if the part cannot be restored into `found`, the namespace of that name in the cluster. */
 export function checkNamespace(name: string, found: DeepReadonly<Namespace> | undefined, part: Part): void {
   if (found?.metadata?.deletionTimestamp !== undefined && !('node' in part))
     throw new UserError(`the namespace ${name} is being deleted; wait until it is gone, or use --as`);

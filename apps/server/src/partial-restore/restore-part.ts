@@ -116,10 +116,7 @@ async function restore(
   }
 }
 
-/**
- * Refuses what can be refused without the backup, which may take hours to read.
- * @throws UserError
- */
+/** Refuses what can be refused without the backup, which may take hours to read. Fails with a UserError. */
 async function checkRequest(
   client: ObjectClient,
   machines: RestoreMachines,

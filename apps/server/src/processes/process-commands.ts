@@ -18,10 +18,7 @@ import { type ProcessCommand } from './supervised-process';
 
 type Variables = Readonly<Record<string, string>>;
 
-/**
- * The command that starts one of a server's processes.
- * @param servers all servers, this one first
- */
+/** The command that starts one of a server's processes. `servers` lists all servers, this one first. */
 export function commandOf(
   name: ProcessName,
   server: LocalServer,

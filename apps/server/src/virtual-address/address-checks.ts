@@ -24,10 +24,7 @@ export function checkVirtualAddress({ options }: ClusterConfig, self: ServerAddr
   if (problem) throw new UserError(problem);
 }
 
-/**
- * For a new cluster.
- * @throws UserError also if another machine responds at the address
- */
+/** For a new cluster. Throws a UserError also if another machine responds at the address. */
 export async function checkNewVirtualAddress(config: ClusterConfig, self: ServerAddress): Promise<void> {
   const { virtualAddress, port } = config.options;
   if (virtualAddress === undefined) return;

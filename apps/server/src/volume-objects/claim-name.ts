@@ -1,9 +1,6 @@
 import { isDns1123Label, isDns1123Subdomain, UserError } from '#machinery';
 
-/**
- * @param text `namespace/name` or `name`
- * @throws UserError
- */
+/** Parses `namespace/name` or `name`. Fails with a UserError. */
 export function parseClaim(text: string, defaultNamespace: string): { namespace: string; name: string } {
   const [, namespace = defaultNamespace, name = ''] = /^(?:(.*)\/)?(.*)$/.exec(text) ?? [];
   return { namespace: validName(namespace, isDns1123Label), name: validName(name, isDns1123Subdomain) };

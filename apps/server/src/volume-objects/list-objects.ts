@@ -10,10 +10,7 @@ import {
   wellFormed,
 } from '#volumes/replicated';
 
-/**
- * Empty in a cluster without pools.
- * @param includesDeleted also those of deleted claims, retained or not
- */
+/** Empty in a cluster without pools. `includesDeleted` adds the volumes of deleted claims, retained or not. */
 export async function listReplicatedVolumes(
   client: ObjectClient,
   includesDeleted = false,

@@ -34,10 +34,7 @@ export class VolumeApi {
     return new Set(this.stored().map(({ metadata }) => metadata.name));
   }
 
-  /**
-   * Resolves when the supervisor stops.
-   * @param onChange is called when a spec may have changed
-   */
+  /** Resolves when the supervisor stops. Calls `onChange` when a spec may have changed. */
   async follow(onChange: () => void): Promise<void> {
     for (
       let failures = 0;

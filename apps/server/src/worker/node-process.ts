@@ -24,10 +24,7 @@ export function agentEnvironment(node: {
   };
 }
 
-/**
- * The path of the node agent's program.
- * @throws UserError if this build does not include it
- */
+/** The path of the node agent's program. Throws a UserError if this build does not include it. */
 export function agentProgram(): string {
   const program = join(__dirname, '../../../node-agent/main.js');
   if (existsSync(program)) return program;

@@ -41,10 +41,7 @@ export class AuditLog {
     private readonly onLost: (events: number) => void,
   ) {}
 
-  /**
-   * Rejects if the file cannot be written.
-   * @param onLost called with the number of events that could not be written
-   */
+  /** Rejects if the file cannot be written. Calls `onLost` with the number of events that could not be written. */
   static async open(
     options: AuditLogOptions,
     clock: Clock,

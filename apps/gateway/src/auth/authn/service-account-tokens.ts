@@ -40,10 +40,7 @@ export class ServiceAccountTokenAuthenticator implements TokenAuthenticator {
     return verified && { user: verified.user, isStillValid: () => this.isInForce(verified.claims) };
   }
 
-  /**
-   * @returns undefined if another issuer signed the token
-   * @throws TokenError if it is invalid or has expired
-   */
+  /** Returns undefined if another issuer signed the token. Throws a TokenError if it is invalid or has expired. */
   async verify(
     token: string,
     audiences: readonly string[],

@@ -13,10 +13,7 @@ export interface AcceptedToken {
 
 /** Authenticates tokens of one type. */
 export interface TokenAuthenticator {
-  /**
-   * @returns undefined if the token is of another type
-   * @throws Unauthorized if the token is invalid or has expired
-   */
+  /** Returns undefined for a token of another type. Throws Unauthorized if the token is invalid or has expired. */
   authenticate(token: string): Promise<AcceptedToken | undefined>;
 }
 

@@ -110,10 +110,7 @@ function negotiateOnce(header = '', offer: Offer): Negotiated {
   return made;
 }
 
-/**
- * Chooses the first clause that the server can satisfy.
- * @returns undefined if there is none, which means 406
- */
+/** Chooses the first clause that the server can satisfy. Returns undefined if there is none, which means 406. */
 export function negotiate(header: string | undefined, offer: Offer): Representation | undefined {
   return negotiateOnce(header, offer).form;
 }

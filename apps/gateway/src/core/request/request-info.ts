@@ -40,10 +40,7 @@ export function infoOf(request: {
   return (request.info ??= resolveRequestInfo(request.method, request.path, request.query));
 }
 
-/**
- * Derives the attributes of a request.
- * @param path decoded path without query
- */
+/** Derives the attributes of a request. `path` is decoded and has no query. */
 export function resolveRequestInfo(method: string, path: string, query: URLSearchParams): RequestInfo {
   const other: RequestInfo = {
     isResourceRequest: false,

@@ -80,10 +80,7 @@ class WorkerPool implements SharedServing {
     return this.port.listen(host, port);
   }
 
-  /**
-   * @param port the port on which the gateway listens
-   * @param own metrics of the gateway in this process
-   */
+  /** `port` is where the gateway listens, and `own` has the metrics of the gateway in this process. */
   start(port: number, own: Registry): void {
     const { workers } = this.config;
     this.own = own;

@@ -15,10 +15,7 @@ export function contains(range: AddressBlock, { family, value }: Address): boole
   return family === range.family && value > range.first && value <= lastUsable(range);
 }
 
-/**
- * A free address of the range, chosen at random.
- * @returns undefined if all are taken
- */
+/** A free address of the range, chosen at random. Returns undefined if all are taken. */
 export function chooseAddress(
   range: AddressBlock,
   isTaken: (address: string) => boolean,

@@ -5,10 +5,7 @@ import { gatewayGroup, type ReferenceGrant } from './types';
 export class ReferenceGrants {
   constructor(private readonly grants: readonly DeepReadonly<ReferenceGrant>[]) {}
 
-  /**
-   * Whether a Gateway or route may refer to an object of the core group.
-   * @param kind of the referring object
-   */
+  /** Whether a Gateway or route of this `kind` may refer to an object of the core group. */
   allow(
     from: { readonly kind: string; readonly namespace: string },
     to: { readonly kind: string; readonly namespace: string; readonly name: string },

@@ -71,10 +71,7 @@ export class PodResizer implements ResizeState {
     return this.pending?.reason === 'Deferred';
   }
 
-  /**
-   * To be called when the pod is admitted.
-   * @param isRunning an earlier agent has already started the pod
-   */
+  /** To be called when the pod is admitted. `isRunning` means that an earlier agent has already started the pod. */
   begin(pod: PodObject, isRunning: boolean): void {
     const reported = (of: 'allocated' | 'applied'): Allocation =>
       reportedAllocation(pod, reportedPodResources(pod, of));

@@ -119,10 +119,7 @@ export function findDrainObstacle(plan: LeavePlan, facts: LeaveFacts): string | 
     : `${stays} a standby of ${someOf(lacking)} is not current; see nestor volume list`;
 }
 
-/**
- * @param facts collected after the server has left the store
- * @returns why its copies are still needed
- */
+/** Why the server's copies are still needed, according to `facts` collected after it has left the store. */
 export function findMissingStandby(plan: LeavePlan, facts: LeaveFacts): string | undefined {
   if (facts.force || plan.continued.length === 0) return undefined;
   const describe = (cause: string): string =>

@@ -16,10 +16,7 @@ import { type MigrationPlan, type MigrationStep } from './plan';
 
 const WAIT_MS = 60_000;
 
-/**
- * The old files stay as they are.
- * @throws UserError, after which the command can be repeated
- */
+/** The old files stay as they are. Throws a UserError, after which the command can be repeated. */
 export async function applyMigration(
   client: ObjectClient,
   collected: CollectedMigration,

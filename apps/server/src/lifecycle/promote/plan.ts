@@ -9,10 +9,7 @@ export interface PromotePlan extends MovePlan {
   readonly asOf: number;
 }
 
-/**
- * Plans the failover of a volume and of the others that its pod uses.
- * @param to the value of `--to`
- */
+/** Plans the failover of a volume and of the others that its pod uses. `to` is the value of `--to`. */
 export function planPromote(facts: GroupFacts, to?: string): PromotePlan | Refusal<'primary-works' | 'no-copy'> {
   const { volume, group, isReady, now } = facts;
   const { claim, primary } = volume.spec;

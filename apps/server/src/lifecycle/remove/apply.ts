@@ -7,10 +7,7 @@ import { describeItem, unlessRefused } from '../outcome';
 import { collectRemove } from './collect';
 import { planRemove } from './plan';
 
-/**
- * Takes a server that is lost out of the cluster.
- * @param target its name or address
- */
+/** Takes a server that is lost out of the cluster. `target` is its name or address. */
 export async function removeFromCluster(
   { say }: Dialog,
   target: string,

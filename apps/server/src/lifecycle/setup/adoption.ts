@@ -18,10 +18,7 @@ export class LocalClusterAdoption {
     this.originals = new Map(files.map((file) => [file, existsSync(file) ? readFileSync(file, 'utf8') : undefined]));
   }
 
-  /**
-   * Undefined if the directory has no cluster.
-   * @throws UserError if its cluster cannot become a server
-   */
+  /** Undefined if the directory has no cluster. Throws a UserError if its cluster cannot become a server. */
   static async of(directory: ServerDirectory): Promise<LocalClusterAdoption | undefined> {
     const { root } = directory;
     if (!existsSync(directory.clusterFile)) return undefined;
@@ -52,10 +49,7 @@ export class LocalClusterAdoption {
     return other === undefined ? only! : 'auto';
   }
 
-  /**
-   * The node keeps its name, since pods and volumes belong to it.
-   * @throws UserError if `wanted` is another one
-   */
+  /** The node keeps its name, since pods and volumes belong to it. Throws a UserError if `wanted` is another one. */
   nodeName(wanted: string | undefined): string | undefined {
     const names = existsSync(this.directory.nodes) ? readdirSync(this.directory.nodes) : [];
     if (names.length === 0 || names.includes(wanted ?? nodeNameOf(hostname()))) return wanted;

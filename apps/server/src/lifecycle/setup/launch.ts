@@ -124,10 +124,7 @@ export async function resumeServer(
   await serveInForeground(dialog, directory, signal, finish);
 }
 
-/**
- * Runs an existing server in this process until it stops.
- * @param finish called when the server is ready
- */
+/** Runs an existing server in this process until it stops. Calls `finish` when the server is ready. */
 export async function serveInForeground(
   dialog: Dialog,
   directory: ServerDirectory,

@@ -116,10 +116,7 @@ export async function whileStopped(
   }
 }
 
-/**
- * The address that the server is to have.
- * @throws UserError if this machine does not have it
- */
+/** The address that the server is to have. Throws a UserError if this machine does not have it. */
 export async function chooseAddress({ self, config }: LocalServer, given: string | undefined): Promise<string> {
   if ((given ?? self.address) === self.address) {
     const problem = await findAddressProblem(self);

@@ -16,10 +16,7 @@ import { type Dialog } from '#terminal';
 import { hasPool, poolPaths, readRecords, removePool } from '../../volumes/pool/pool-files';
 import { removeUnit } from './systemd';
 
-/**
- * Stops the supervisor, if it runs.
- * @throws UserError if it has not stopped after 30 s
- */
+/** Stops the supervisor, if it runs. Throws a UserError if it has not stopped after 30 s. */
 export async function stopServer(directory: ServerDirectory): Promise<void> {
   await stopHolder(directory);
   // The database outlives a supervisor that was killed. Without a cluster, one in this folder is somebody else's.

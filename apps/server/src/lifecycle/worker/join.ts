@@ -263,10 +263,7 @@ async function installWorker(
   );
 }
 
-/**
- * The variables for `--set`, `--overlay`, `--kubelet` and `--runtime`.
- * @throws UserError
- */
+/** The variables for `--set`, `--overlay`, `--kubelet` and `--runtime`. Fails with a UserError. */
 async function agentSettings({
   set,
   overlay,

@@ -143,10 +143,7 @@ export class BtrfsDisk implements Disk {
     await runProgram('sync', ['--file-system', this.root]);
   }
 
-  /**
-   * Flushes all writes.
-   * @returns the referenced, exclusive and allowed bytes by subvolume ID
-   */
+  /** Flushes all writes. Returns the referenced, exclusive and allowed bytes by subvolume ID. */
   async readQuotas(): Promise<Map<string, number[]>> {
     const { code, stdout, stderr } = await tryProgram('btrfs', ['qgroup', 'show', '--sync', '--raw', '-r', this.root]);
     if (code !== 0) throw new Error(`cannot read the quotas of the pool: ${stderr.trim()}`);

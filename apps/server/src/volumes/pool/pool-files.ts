@@ -48,11 +48,7 @@ export function poolPaths({ root }: Directory) {
   };
 }
 
-/**
- * Changes nothing.
- * @param setting the value of `replicatedVolumes`
- * @throws UserError if this machine cannot have that pool
- */
+/** Throws a UserError if this machine cannot have the pool that `replicatedVolumes` asks for. Changes nothing. */
 export async function checkPool(directory: Directory, setting: string | undefined): Promise<void> {
   const { image, imageMount, data, volumes } = poolPaths(directory);
   const current = await readlink(data).then((target) => dirname(resolve(dirname(data), target)), ignoreMissing);
@@ -139,10 +135,7 @@ export async function checkWritable(directory: Directory): Promise<void> {
     throw new Error('the pool is read-only; check dmesg and the free space of its disk, and then reboot the machine');
 }
 
-/**
- * Empty without a pool. Mounts the pool's file if necessary.
- * @throws if there is a pool that cannot be read
- */
+/** Empty without a pool. Mounts the pool's file if necessary. Throws if there is a pool that cannot be read. */
 export async function readRecords(directory: Directory): Promise<PoolRecords> {
   const { data, image, records, volumes } = poolPaths(directory);
   if ((await readlink(data).catch(ignoreMissing)) === undefined) return {};

@@ -75,10 +75,7 @@ export class VolumeQuotas {
     return { limitBytes, usedBytes: Math.max(live.usedBytes - account.wasteBytes, share) };
   }
 
-  /**
-   * Does nothing unless the last `list` has shown the writable subvolume.
-   * @param bytes zero allows no write
-   */
+  /** Does nothing unless the last `list` has shown the writable subvolume. Zero `bytes` allow no write. */
   async enforce(volume: string, bytes: number, isMounted: boolean): Promise<void> {
     const live = this.liveOf(volume);
     if (live === undefined) return;

@@ -67,10 +67,7 @@ export function exceptInUserNamespace(check: PodCheck): PodCheck {
   return (pod) => (pod.spec?.hostUsers === false ? undefined : check(pod));
 }
 
-/**
- * Checks a field of each container's security context.
- * @param rule completes the message `container "a" must …`
- */
+/** Checks a field of each container's security context. `rule` completes the message `container "a" must …`. */
 export function containerCheck(
   reason: string,
   rule: string,
