@@ -31,7 +31,7 @@ describeWith(['postgres'], "the dashboard's history", () => {
   const enforceAt = (time: number): Promise<number> => {
     const retention = { eventsMs: 30 * day, changesMs: 90 * day, metricsMs: 14 * day };
     const dependencies = { clock: { ...systemClock, now: () => time }, logger };
-    return new HistoryRetention(database as never, { retention }, dependencies as never).enforce();
+    return new HistoryRetention(database as never, { retention }, dependencies as never).run();
   };
 
   it('keeps metrics in decreasing resolution, and forgets them after two weeks', async () => {

@@ -1,4 +1,4 @@
-import { type BeforeApplicationShutdown, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { Injectable } from '@nestjs/common';
 import { ensureObject } from '#serving/announcer';
 import { resources } from '#api';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
@@ -27,28 +27,18 @@ const insert = `
 
 /** Stores who changed what. Gateways keep each change until it is acknowledged, which happens after it was committed here. */
 @Injectable()
-export class ChangeRecorder implements OnApplicationBootstrap, BeforeApplicationShutdown {
-  private readonly task: RepeatedTask;
+export class ChangeRecorder extends RepeatedTask {
   private acknowledged: readonly string[] = [];
   private renewAt = -Infinity;
 
   constructor(
     private readonly database: DatabaseService,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
+    @InjectDependencies() dependencies: ControllerDependencies,
   ) {
-    const { clock, logger } = dependencies;
-    this.task = new RepeatedTask({ description: 'store changes', run: () => this.store(), clock, logger });
+    super('store changes', dependencies);
   }
 
-  onApplicationBootstrap(): void {
-    this.task.start();
-  }
-
-  beforeApplicationShutdown(): Promise<void> {
-    return this.task.stop();
-  }
-
-  private async store(): Promise<number> {
+  protected async run(): Promise<number> {
     await this.renew();
     const body = { acknowledged: this.acknowledged };
     const response = await this.dependencies.client.raw({ method: 'POST', path: '/nestor/v1/changes', body });

@@ -1,4 +1,4 @@
-import { type BeforeApplicationShutdown, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { Injectable } from '@nestjs/common';
 import { type CoreEvent, resources } from '#api';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
 import { type DeepReadonly, formatTime } from '#machinery';
@@ -23,35 +23,34 @@ const insert = `
  * Stores events, which the API forgets after an hour. After a restart it reads all that the API still has. Replicas may store the same ones.
  */
 @Injectable()
-export class EventRecorder implements OnApplicationBootstrap, BeforeApplicationShutdown {
+export class EventRecorder extends RepeatedTask {
   private readonly pending: PendingEvents;
-  private readonly task: RepeatedTask;
   private removeHandler: (() => void) | undefined;
 
   constructor(
     private readonly database: DatabaseService,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
+    @InjectDependencies() dependencies: ControllerDependencies,
   ) {
-    const { clock, logger, informers } = dependencies;
+    super('store events', dependencies);
+    const { informers } = dependencies;
     this.pending = new PendingEvents(MAX_PENDING, () => informers.informer(resources.events).lister.list());
-    this.task = new RepeatedTask({ description: 'store events', run: () => this.store(), clock, logger });
   }
 
-  onApplicationBootstrap(): void {
+  override onApplicationBootstrap(): void {
     const add = (event: DeepReadonly<CoreEvent>): void => this.pending.add(event);
     const informer = this.dependencies.informers.informer(resources.events);
     this.removeHandler = informer.addHandler({ onAdd: add, onUpdate: add });
-    this.task.start();
+    super.onApplicationBootstrap();
   }
 
-  async beforeApplicationShutdown(): Promise<void> {
+  override async beforeApplicationShutdown(): Promise<void> {
     this.removeHandler?.();
-    await this.task.stop();
+    await super.beforeApplicationShutdown();
     // What is not stored now is read again after the next start.
-    await this.store().catch(() => undefined);
+    await this.run().catch(() => undefined);
   }
 
-  private async store(): Promise<number> {
+  protected async run(): Promise<number> {
     const { source } = this.database;
     await this.pending.drain((batch) => insertRows(source, insert, batch.map(rowOf), this.dependencies.logger));
     return PAUSE_MS;

@@ -1,4 +1,4 @@
-import { type BeforeApplicationShutdown, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { Injectable } from '@nestjs/common';
 import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#controller';
 import { type DashboardConfig } from '../config';
 import { DatabaseService } from '../database/database.service';
@@ -28,27 +28,16 @@ const reduce = `
 
 /** Reduces the resolution of old metrics, and deletes what is older than the settings allow. */
 @Injectable()
-export class HistoryRetention implements OnApplicationBootstrap, BeforeApplicationShutdown {
-  private readonly task: RepeatedTask;
-
+export class HistoryRetention extends RepeatedTask {
   constructor(
     private readonly database: DatabaseService,
     @InjectConfig() private readonly config: Pick<DashboardConfig, 'retention'>,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
+    @InjectDependencies() dependencies: ControllerDependencies,
   ) {
-    const { clock, logger } = dependencies;
-    this.task = new RepeatedTask({ description: 'delete old history', run: () => this.enforce(), clock, logger });
+    super('delete old history', dependencies);
   }
 
-  onApplicationBootstrap(): void {
-    this.task.start();
-  }
-
-  beforeApplicationShutdown(): Promise<void> {
-    return this.task.stop();
-  }
-
-  async enforce(): Promise<number> {
+  async run(): Promise<number> {
     const { source } = this.database;
     const { eventsMs, changesMs, metricsMs } = this.config.retention;
     const now = this.dependencies.clock.now();

@@ -1,46 +1,45 @@
-import { type Clock, delay } from '#machinery';
-import { type Logger } from '#telemetry';
-
-export interface RepeatedTaskOptions {
-  /** In the log, after "cannot". */
-  readonly description: string;
-  /** @returns milliseconds until the next run */
-  readonly run: () => Promise<number>;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
+import { type BeforeApplicationShutdown, type OnApplicationBootstrap } from '@nestjs/common';
+import { type ControllerDependencies } from '#controller';
+import { delay } from '#machinery';
 
 const FIRST_RETRY_MS = 500;
 const LONGEST_RETRY_MS = 30_000;
 
-/** Repeats a task until it is stopped. After an error it waits, for twice as long each time. */
-export class RepeatedTask {
+/** A provider that repeats `run` while the application runs. After an error it waits, for twice as long each time. */
+export abstract class RepeatedTask implements OnApplicationBootstrap, BeforeApplicationShutdown {
   private readonly stopping = new AbortController();
   private running: Promise<void> | undefined;
 
-  constructor(private readonly options: RepeatedTaskOptions) {}
+  /** `description` follows "cannot" in the log. */
+  constructor(
+    private readonly description: string,
+    protected readonly dependencies: ControllerDependencies,
+  ) {}
 
-  start(): void {
+  /** Resolves with the milliseconds until the next run. */
+  protected abstract run(): Promise<number>;
+
+  onApplicationBootstrap(): void {
     this.running ??= this.repeat();
   }
 
   /** Resolves when the current run has ended. */
-  async stop(): Promise<void> {
+  async beforeApplicationShutdown(): Promise<void> {
     this.stopping.abort();
     await this.running;
   }
 
   private async repeat(): Promise<void> {
-    const { run, clock, logger, description } = this.options;
+    const { clock, logger } = this.dependencies;
     const { signal } = this.stopping;
     let retryMs = FIRST_RETRY_MS;
     while (!signal.aborted) {
       let pauseMs: number;
       try {
-        pauseMs = await run();
+        pauseMs = await this.run();
         retryMs = FIRST_RETRY_MS;
       } catch (error) {
-        if (!signal.aborted) logger.warn({ err: error }, `cannot ${description}; trying again`);
+        if (!signal.aborted) logger.warn({ err: error }, `cannot ${this.description}; trying again`);
         pauseMs = retryMs;
         retryMs = Math.min(LONGEST_RETRY_MS, retryMs * 2);
       }

@@ -1,4 +1,4 @@
-import { type BeforeApplicationShutdown, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { Injectable } from '@nestjs/common';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
 import { ignoring, parseQuantity } from '#machinery';
 import { DatabaseService } from '../database/database.service';
@@ -30,27 +30,16 @@ const insert = `
 
 /** Stores the CPU, memory and network usage of pods and nodes once a minute. `HistoryRetention` reduces the resolution later. */
 @Injectable()
-export class UsageRecorder implements OnApplicationBootstrap, BeforeApplicationShutdown {
-  private readonly task: RepeatedTask;
-
+export class UsageRecorder extends RepeatedTask {
   constructor(
     private readonly database: DatabaseService,
     private readonly traffic: TrafficService,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
+    @InjectDependencies() dependencies: ControllerDependencies,
   ) {
-    const { clock, logger } = dependencies;
-    this.task = new RepeatedTask({ description: 'store metrics', run: () => this.store(), clock, logger });
+    super('store metrics', dependencies);
   }
 
-  onApplicationBootstrap(): void {
-    this.task.start();
-  }
-
-  beforeApplicationShutdown(): Promise<void> {
-    return this.task.stop();
-  }
-
-  private async store(): Promise<number> {
+  protected async run(): Promise<number> {
     const { clock } = this.dependencies;
     // All replicas store the same minute once.
     const minute = new Date(Math.floor(clock.now() / SAMPLE_MS) * SAMPLE_MS);
