@@ -47,10 +47,7 @@ export class Evaluation {
     private readonly limit: number,
   ) {}
 
-  /**
-   * @throws RangeError with upstream's text if the expression has no value
-   * @throws CostLimitExceeded
-   */
+  /** Throws `CostLimitExceeded`, or a RangeError with upstream's text if the expression has no value. */
   evaluate(node: Node, frame?: Frame): unknown {
     switch (node.kind) {
       case 'literal':

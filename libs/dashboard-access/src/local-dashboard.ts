@@ -4,10 +4,7 @@ import { pollUntil, systemClock, UserError } from '#machinery';
 /** How long the start of a dashboard may take. The first one creates the database. */
 export const START_MS = 120_000;
 
-/**
- * Starts the dashboard of the cluster in a data directory, unless it runs, and resolves with its URL.
- * @throws UserError
- */
+/** Starts the dashboard of a local cluster, unless it runs. Resolves with its URL, or throws a UserError. */
 export async function startLocalDashboard(directory: DataDirectory): Promise<string> {
   let report = await ask(directory.socket, 'dashboard');
   if (report === undefined) {

@@ -28,10 +28,7 @@ const advice: Readonly<Record<number, string>> = {
   404: 'Only current versions of nestor server offer it; name the dashboard of another cluster with --server',
 };
 
-/**
- * Starts the dashboard of a cluster of servers, unless it runs.
- * @throws UserError
- */
+/** Starts the dashboard of a cluster of servers, unless it runs. Throws a UserError if that fails. */
 export async function startRemoteDashboard(access: ClusterAccess): Promise<DashboardState> {
   let server = '';
   // No pause is needed, because the server holds the request for some seconds while the dashboard starts.

@@ -21,11 +21,7 @@ export function ownIds({ uid, gid }: User): IdMaps {
   return { users: [{ inside: 0, outside: uid, count: 1 }], groups: [{ inside: 0, outside: gid, count: 1 }] };
 }
 
-/**
- * Maps also the user's subordinate IDs (subuid(5)). Undefined if the user has none.
- * @param subuid the content of /etc/subuid
- * @param subgid the content of /etc/subgid
- */
+/** Maps also the user's subordinate IDs, from the texts of /etc/subuid and /etc/subgid. Undefined if there are none. */
 export function withSubordinateIds(user: User, subuid: string, subgid: string): IdMaps | undefined {
   const own = ownIds(user);
   const users = rangesOf(user, subuid);

@@ -120,18 +120,12 @@ export class ImageStore {
     }
   }
 
-  /**
-   * Adds the images of an archive of `docker save` or an OCI image layout, which may be compressed.
-   * @returns their IDs
-   */
+  /** Adds the images in a `docker save` archive or OCI image layout, which may be compressed, and returns their IDs. */
   load(archive: Readable, progress: ImageProgress = () => undefined): Promise<string[]> {
     return this.importer.load(archive, progress);
   }
 
-  /**
-   * Creates an image from the archive of a root file system, which may be compressed, like `docker import`.
-   * @returns its ID
-   */
+  /** Like `docker import`, creates an image from a plain or compressed root file system archive. Returns its ID. */
   import(archive: Readable, options: ImportOptions = {}): Promise<string> {
     return this.importer.import(archive, options);
   }

@@ -39,10 +39,7 @@ const defaultTail = 100;
 const pageSize = 5000;
 const reconnectMs = 1000;
 
-/**
- * Reads the stored lines that match a search.
- * @returns the version from which new lines follow
- */
+/** Reads the stored lines that match a search, and returns the version from which new lines follow. */
 export async function readStoredEntries(
   client: ObjectClient,
   search: LogSearch,

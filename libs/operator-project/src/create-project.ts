@@ -22,10 +22,7 @@ interface Manifest {
   readonly devDependencies: Record<string, string>;
 }
 
-/**
- * Copies examples/operator to a new directory, whose name becomes the name of the operator.
- * @throws UserError
- */
+/** Copies examples/operator to a new directory, which gives the operator its name. Throws a UserError if it cannot. */
 export async function createProject(path: string): Promise<void> {
   const directory = resolve(path);
   const name = basename(directory);

@@ -3,10 +3,7 @@ import { text } from 'node:stream/consumers';
 import { type CustomResourceDefinition } from '#api';
 import { errorMessage, isObject, type JsonValue, parseYamlDocuments, UserError } from '#machinery';
 
-/**
- * Reads the CRDs in files and in standard input (`-`).
- * @throws UserError
- */
+/** Reads the CRDs in files and in standard input (`-`). Throws a UserError if it cannot. */
 export async function readCrds(files: readonly string[]): Promise<CustomResourceDefinition[]> {
   const crds: CustomResourceDefinition[] = [];
   for (const file of files) crds.push(...(await readDocuments(file)).flatMap((document) => crdsIn(document, file)));

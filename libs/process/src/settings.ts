@@ -41,10 +41,7 @@ export class SettingsError extends Error {
   }
 }
 
-/**
- * Reads the settings of a table from environment variables. Empty variables count as absent.
- * @throws SettingsError with all problems
- */
+/** Reads settings from environment variables; empty ones count as absent. A SettingsError lists all problems. */
 export function readSettings<T extends SettingsTable>(table: T, env: NodeJS.ProcessEnv): Settings<T> {
   const problems: string[] = [];
   const values: Record<string, unknown> = {};

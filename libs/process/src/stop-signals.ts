@@ -1,10 +1,7 @@
 /** npm and the Nest CLI forward the signal that a terminal also sends, so one Ctrl-C can arrive twice within this time. */
 export const REPEATED_SIGNAL_MS = 500;
 
-/**
- * Calls `stop` at the first SIGINT or SIGTERM. A second Ctrl-C ends the process at once.
- * @returns a function that removes the handlers
- */
+/** Calls `stop` at the first SIGINT or SIGTERM; a second Ctrl-C ends the process. The result removes the handlers. */
 export function onStopSignal(stop: () => void): () => void {
   let timer: NodeJS.Timeout | undefined;
   const remove = (): void => {

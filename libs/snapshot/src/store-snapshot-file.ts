@@ -10,10 +10,7 @@ import {
 } from '#cluster';
 import { draftFile, removeAbandonedDrafts } from './snapshot-files';
 
-/**
- * Downloads a snapshot of the store, and verifies its checksum. The file appears only when it is complete.
- * @returns its size in bytes
- */
+/** Downloads a snapshot of the store, and returns its size in bytes. The file appears only complete and verified. */
 export async function saveStoreSnapshot(file: string, options: StoreConnectionOptions): Promise<number> {
   const members = await findMembers(options);
   return members === undefined

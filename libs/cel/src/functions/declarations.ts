@@ -25,10 +25,7 @@ export class Functions {
   /** The form that was called last, which is often called again. */
   private readonly recent = new Map<string, Overload>();
 
-  /**
-   * Declares a function, `size(list<A>): int`, or a member function, `(string).size(): int`.
-   * @param id upstream's name of the overload
-   */
+  /** Declares a function, `size(list<A>): int`, or a member, `(string).size(): int`, under upstream's overload ID. */
   add<A extends readonly unknown[]>(signature: string, id: string, evaluate: Evaluate<A>): this {
     const match = /^(?:\((.+?)\)\.)?([^(]+)\((.*)\): (.+)$/.exec(signature);
     if (match === null) throw new TypeError(`invalid signature ${signature}`);

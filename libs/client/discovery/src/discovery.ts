@@ -27,10 +27,7 @@ export class Discovery {
 
   constructor(private readonly client: ObjectClient) {}
 
-  /**
-   * Finds the resource of a kind.
-   * @param apiVersion default: the first group with this kind
-   */
+  /** Finds the resource of a kind. Without `apiVersion`, it is in the first group that has this kind. */
   ofKind(kind: string, apiVersion?: string): Promise<ServedResource> {
     return this.find(
       apiVersion === undefined ? kind : `${apiVersion} ${kind}`,

@@ -46,10 +46,7 @@ const recommendations: Resource<Recommendation> = {
   subresources: [],
 };
 
-/**
- * The recommended requests for the workloads that exist.
- * @throws UserError if the cluster does not serve them
- */
+/** The recommended requests for existing workloads. Throws a UserError if the cluster does not serve them. */
 export async function listRecommendations(
   client: Pick<ObjectClient, 'list'>,
   namespace: string | undefined,

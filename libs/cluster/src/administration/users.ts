@@ -76,10 +76,7 @@ export class ClusterUsers {
     }));
   }
 
-  /**
-   * Can be repeated after an interruption.
-   * @throws UserError if there is no such user
-   */
+  /** Can be repeated after an interruption. Throws a UserError if there is no such user. */
   async remove(name: string): Promise<void> {
     requireUserName(name);
     const key = { namespace: HOME, name };

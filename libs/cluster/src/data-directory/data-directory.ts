@@ -80,10 +80,7 @@ export function dataDirectory(path: string): DataDirectory {
   };
 }
 
-/**
- * Creates the directory with mode 0700.
- * @throws UserError if it has other files and no data of Nestor
- */
+/** Creates the directory with mode 0700. Throws a UserError if it has other files and no data of Nestor. */
 export async function ensureDataDirectory(directory: DataDirectory): Promise<void> {
   await createDataDirectory(directory);
   const { isDataDirectory, foreign } = await inspectDirectory(directory.root);

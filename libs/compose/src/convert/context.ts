@@ -69,10 +69,7 @@ export class ServiceContext {
     return { name, namespace: this.target.namespace, labels: this.selector };
   }
 
-  /**
-   * @param path of the key in the service, such as `deploy.mode`
-   * @param item the item of a list that is meant
-   */
+  /** Warns about a key of the service, such as `deploy.mode`, or about one `item` of the list at that key. */
   warn(path: string, message: string, item?: object): void {
     this.parent.warn(positionOf(item) ?? this.positionOf(path), `services.${this.name}.${path}: ${message}`);
   }

@@ -15,10 +15,7 @@ const architectures = new Map([
   ['aarch64', 'arm64'],
 ]);
 
-/**
- * Converts `deploy.placement`.
- * @param together labels of the pods that must run on one node with this service's
- */
+/** Converts `deploy.placement`. Pods with the labels `together` must run on one node with this service's pods. */
 export function placementOf(context: ServiceContext, together?: Record<string, string>): Partial<PodSpec> {
   const { constraints = [], preferences = [], max_replicas_per_node: most } = context.service.deploy?.placement ?? {};
   const matchExpressions = constraints.flatMap((constraint) => requirementsOf(context, constraint));

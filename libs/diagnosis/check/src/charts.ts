@@ -22,10 +22,7 @@ export interface ChartOptions {
   readonly set?: readonly string[];
 }
 
-/**
- * Renders a chart, and locates its objects in their templates.
- * @param file Chart.yaml, or a packaged chart
- */
+/** Renders a chart, given as its Chart.yaml or as a package, and locates its objects in their templates. */
 export async function renderChart(
   file: string,
   { namespace, release = 'release-name', values = [], set = [], apiVersions = [] }: ChartOptions,

@@ -4,10 +4,7 @@ import { largestInput } from './manifests';
 
 const LIMIT_MS = 300_000;
 
-/**
- * Runs the user's Helm or kubectl for a file, and resolves with the manifests that it prints.
- * @throws UserError
- */
+/** Runs the user's Helm or kubectl for a file. Resolves with the manifests that it prints, or throws a UserError. */
 export async function runRenderer(file: string, program: string, args: readonly string[]): Promise<string> {
   const limits = { limitMs: LIMIT_MS, maxOutput: largestInput };
   const { code, stdout, stderr, exceeded } = await tryProgram(program, args, limits).catch((error: unknown) => {

@@ -21,11 +21,7 @@ export interface CheckReport extends CheckResult {
   readonly suppressed: readonly (LocatedCause & { readonly reason: string })[];
 }
 
-/**
- * Reads the suppressions of the command line and of the manifests' annotations.
- * @param flags values of `--suppress`
- * @throws UserError
- */
+/** Reads the suppressions in `--suppress` flags and in annotations. Throws a UserError if one is invalid. */
 export function readSuppressions(
   flags: readonly string[],
   manifests: readonly Manifest[],

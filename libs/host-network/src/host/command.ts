@@ -6,10 +6,7 @@ export type RunCommand = (argv: readonly string[], input?: string) => Promise<Pr
 /** In characters. `ip -json` prints about 500 for each pod. */
 const MAX_OUTPUT = 128 * 1024 * 1024;
 
-/**
- * Runs programs on this host.
- * @param prefix put before every command, for instance `ip netns exec x`
- */
+/** Runs programs on this host, each after `prefix`, for instance `ip netns exec x`. */
 export function createRunCommand(timeoutMs = 10_000, prefix: readonly string[] = []): RunCommand {
   return async (argv, input) => {
     const [program = '', ...args] = [...prefix, ...argv];

@@ -1,11 +1,7 @@
 import { type Logger } from '#telemetry';
 import { type HostFiles } from './host-files';
 
-/**
- * Sets a sysctl unless it already has the value.
- * @param name as a path: `net/ipv4/ip_forward`
- * @returns false if that fails
- */
+/** Sets a sysctl such as `net/ipv4/ip_forward`, unless it already has the value. Returns false if that fails. */
 export async function ensureSysctl(
   { files, logger }: { readonly files: HostFiles; readonly logger: Logger },
   name: string,

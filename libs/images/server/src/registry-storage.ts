@@ -144,10 +144,7 @@ export class RegistryStorage {
     return this.upload(id).size;
   }
 
-  /**
-   * Appends to an upload, and with `digest` completes it. If that fails, the upload is cancelled.
-   * @returns its size
-   */
+  /** Appends to an upload and returns its size. A `digest` completes the upload, and a failure cancels it. */
   async append(id: string, chunks: AsyncIterable<Buffer>, digest?: string): Promise<number> {
     const upload = this.upload(id);
     if (upload.lastUsedAt === Infinity)

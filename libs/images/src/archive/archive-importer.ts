@@ -39,10 +39,7 @@ interface Dependencies {
 export class ArchiveImporter {
   constructor(private readonly dependencies: Dependencies) {}
 
-  /**
-   * Adds the images of an archive of `docker save` or an OCI image layout, which may be compressed.
-   * @returns their IDs
-   */
+  /** Adds the images in a `docker save` archive or OCI image layout, which may be compressed, and returns their IDs. */
   async load(archive: Readable, progress: ImageProgress = () => undefined): Promise<string[]> {
     const { blobs, layers, adder, platform, limits, signal } = this.dependencies;
     return archived('load', archive, async () => {
@@ -66,10 +63,7 @@ export class ArchiveImporter {
     });
   }
 
-  /**
-   * Creates an image from the archive of a root file system, which may be compressed, like `docker import`.
-   * @returns its ID
-   */
+  /** Like `docker import`, creates an image from a plain or compressed root file system archive. Returns its ID. */
   async import(
     archive: Readable,
     { reference: name, config = {}, progress = () => undefined }: ImportOptions = {},

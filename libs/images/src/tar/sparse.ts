@@ -55,10 +55,7 @@ export function paxSparse(records: readonly PaxRecord[]): PaxSparse | undefined 
   return { map: numbers.map(paxNumber), realSize: paxNumber(size), ...named };
 }
 
-/**
- * Reads the map of format 1.0: decimal numbers, each on its own line, padded to whole blocks.
- * @returns the numbers, and the size of the map in the entry's content
- */
+/** Reads the map of format 1.0 and its size in the entry: one decimal number a line, padded to whole blocks. */
 export async function readSparseMap(
   readBlock: () => Promise<Buffer>,
 ): Promise<{ readonly numbers: number[]; readonly bytes: number }> {

@@ -42,10 +42,7 @@ const RETRY_MS = [1_000, 2_000, 4_000, 8_000, 15_000];
  */
 const MAX_ROUNDS = 12;
 
-/**
- * Uploads the images in an archive of `docker save` or in the OCI image layout.
- * @param names replace the names in the archive
- */
+/** Uploads the images in a `docker save` archive or OCI image layout. `names` replace the names in the archive. */
 export async function* sendArchive(
   archive: Readable,
   names: readonly string[] | undefined,

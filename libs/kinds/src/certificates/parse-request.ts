@@ -1,9 +1,6 @@
 import { CertificateRequestError, type RequestedSubject, readCertificateRequest } from '#pki';
 
-/**
- * Parses `spec.request`, a PEM text in base64.
- * @returns an error text if it is not a certificate request or its signature is invalid
- */
+/** Parses `spec.request`, PEM in base64. Returns an error text if it is no certificate request or is badly signed. */
 export function parseRequest(request: string | null | undefined): RequestedSubject | string {
   try {
     return readCertificateRequest(Buffer.from(request ?? '', 'base64').toString('latin1'));

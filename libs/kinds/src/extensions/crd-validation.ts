@@ -28,10 +28,7 @@ type Version = DeepReadonly<CustomResourceDefinitionVersion>;
 
 const spec = FieldPath.of('spec');
 
-/**
- * `ValidateCustomResourceDefinition`.
- * @param old the CRD before an update. Its schemas may stay as they are
- */
+/** `ValidateCustomResourceDefinition`. In an update, the schemas of the `old` CRD may stay as they are. */
 export function validateCrd({ metadata, spec: own, status }: Crd, old?: Crd): FieldError[] {
   const name = metadata?.name ?? '';
   const errors: FieldError[] = [];

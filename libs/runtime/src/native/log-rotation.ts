@@ -10,10 +10,7 @@ export function olderLogs(file: string): string[] {
   return Array.from({ length: maxFiles - 1 }, (_, index) => `${file}.${maxFiles - 1 - index}`);
 }
 
-/**
- * Renames a log that has reached the size limit.
- * @returns whether the log's writer must now reopen it
- */
+/** Renames a log that has reached the size limit. Returns whether the log's writer must now reopen it. */
 export async function rotate(file: string, limit = maxBytes): Promise<boolean> {
   const size = await sizeOf(file);
   // An agent was killed after it had renamed the log, and before it told the writer.

@@ -10,10 +10,7 @@ export async function machineStats(now: number): Promise<MachineStats> {
   return parseMachineStats(stat, meminfo, now);
 }
 
-/**
- * @param stat content of /proc/stat
- * @param meminfo content of /proc/meminfo
- */
+/** Parses the contents of /proc/stat and /proc/meminfo. */
 export function parseMachineStats(stat: string, meminfo: string, now: number): MachineStats {
   // Time of guests is in `user` and `nice`, too.
   const [user = 0, nice = 0, system = 0, , , irq = 0, softirq = 0] = (/^cpu +(.*)$/m.exec(stat)?.[1] ?? '')

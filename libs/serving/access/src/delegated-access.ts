@@ -46,10 +46,7 @@ export class DelegatedAccess {
     this.verdicts = new ReviewCache({ ...limits, clock, lifetimeMs });
   }
 
-  /**
-   * Admits a request whose sender may access its path as a `nonResourceURL`, for example `/metrics`.
-   * @throws ApiError Unauthorized or Forbidden
-   */
+  /** Throws Unauthorized or Forbidden unless the sender may access the path as a `nonResourceURL`, such as `/metrics`. */
   async admit(request: IncomingMessage): Promise<void> {
     const user = await this.authenticate(request);
     const verb = (request.method ?? 'GET').toLowerCase();
@@ -67,10 +64,7 @@ export class DelegatedAccess {
     });
   }
 
-  /**
-   * Finds out who has sent a request, by its bearer token.
-   * @throws ApiError Unauthorized if the token is missing or invalid, or cannot be verified now
-   */
+  /** Identifies the sender by bearer token. Throws Unauthorized if it is missing, invalid or cannot be verified now. */
   async authenticate(request: IncomingMessage): Promise<User> {
     const token = bearerToken(request.headers.authorization);
     if (token === undefined) throw unauthorized();

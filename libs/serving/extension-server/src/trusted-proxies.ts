@@ -27,10 +27,7 @@ export class TrustedProxies {
   /** Parsing a certificate takes longer than most requests. */
   private readonly clients = new WeakMap<TLSSocket, string | undefined>();
 
-  /**
-   * Reads the ConfigMap.
-   * @returns the CA of the certificates, '' if there is none
-   */
+  /** Reads the ConfigMap, and returns the CA of the certificates, or '' if there is none. */
   async read(client: ObjectClient): Promise<string> {
     const { data = {} } = await client.get<ConfigMap>(resources.configMaps, key);
     this.names = namesIn(data['requestheader-allowed-names']);

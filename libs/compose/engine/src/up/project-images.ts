@@ -3,10 +3,7 @@ import { UserError } from '#machinery';
 import { type Cluster, type LocalCluster, type Reporter } from '../state/session';
 import { buildImages } from './build-images';
 
-/**
- * Builds the images and brings them to the cluster. Replaces no service. A cluster on this machine need not be running.
- * @param flags further flags for the builder
- */
+/** Builds the images and brings them to the cluster, which may be a stopped local one. Replaces no service. */
 export async function buildProject(
   project: Project,
   flags: readonly string[],
