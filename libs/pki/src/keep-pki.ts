@@ -1,14 +1,9 @@
 import { type Clock } from '#machinery';
 import { type Logger } from '#telemetry';
-import { type KeyPair } from './certificate-types';
-import { ensurePki, type PkiOptions } from './ensure-pki';
+import { ensurePki, type Pki, type PkiOptions } from './ensure-pki';
 import { KeyPairHolder, type RenewedKeyPair } from './renewed-key-pair';
 
-export interface KeptPki<Name extends string> {
-  readonly ca: KeyPair;
-  readonly otherCas: Readonly<Record<string, KeyPair>>;
-  /** Private key (PKCS #8 PEM) that signs ServiceAccount tokens. */
-  readonly serviceAccountKeyPem: string;
+export interface KeptPki<Name extends string> extends Omit<Pki<Name>, 'certificates' | 'issued'> {
   readonly certificates: Readonly<Record<Name, RenewedKeyPair>>;
   /** Ends renewal. Resolves when all writes have finished. */
   stop(): Promise<void>;

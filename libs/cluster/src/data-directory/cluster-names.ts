@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readdir, rmdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { ignoreMissing } from '#host';
+import { ignoreCodes, ignoreMissing } from '#host';
 import { type DataDirectory, defaultDataDirectory } from './data-directory';
 import { clustersFolder } from './directory-contents';
 
@@ -60,8 +60,6 @@ export async function namedDirectories(env: NodeJS.ProcessEnv = process.env): Pr
 /** Removes the folder of the named clusters with the last of them. */
 export async function removeEmptyParent(directory: DataDirectory): Promise<void> {
   if ((nameOf(directory) ?? defaultName) === defaultName) return;
-  await rmdir(dirname(directory.root)).catch((error: NodeJS.ErrnoException) => {
-    // It has other clusters, is a link or a mount point, or another purge was faster.
-    if (!['ENOTEMPTY', 'ENOTDIR', 'EBUSY', 'ENOENT'].includes(error.code ?? '')) throw error;
-  });
+  // It has other clusters, is a link or a mount point, or another purge was faster.
+  await rmdir(dirname(directory.root)).catch(ignoreCodes('ENOTEMPTY', 'ENOTDIR', 'EBUSY', 'ENOENT'));
 }

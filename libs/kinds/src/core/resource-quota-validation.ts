@@ -1,7 +1,7 @@
 import { type ResourceQuota, type ResourceQuotaSpec, type ScopedResourceSelectorRequirement } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
 import { count, sameValue } from '../validation/checks';
-import { resourceName, resourceQuantity } from '../validation/resources';
+import { countedResources, resourceName, resourceQuantity } from '../validation/resources';
 import { type Validation } from '../validation/validation';
 
 const spec = FieldPath.of('spec');
@@ -26,18 +26,7 @@ const computeResources = new Set(
   ['cpu', 'memory', 'ephemeral-storage'].flatMap((name) => [name, `requests.${name}`, `limits.${name}`]),
 );
 
-const countable = new Set([
-  'pods',
-  'resourcequotas',
-  'services',
-  'replicationcontrollers',
-  'secrets',
-  'persistentvolumeclaims',
-  'configmaps',
-  'requests.storage',
-  'services.nodeports',
-  'services.loadbalancers',
-]);
+const countable = new Set([...countedResources, 'requests.storage']);
 
 export const resourceQuotaValidation: Validation<ResourceQuota> = {
   validateCreate: validateQuota,

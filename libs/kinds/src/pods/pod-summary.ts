@@ -61,7 +61,7 @@ export function summarisePod(pod: DeepReadonly<Pod>): PodSummary {
   }
 
   let restarts = all;
-  if (!initialising || hasCondition(pod, 'Initialized')) {
+  if (!initialising || isConditionTrue(pod.status, 'Initialized')) {
     restarts = ofSidecars;
     let isAnyRunning = false;
     for (const container of [...(status.containerStatuses ?? [])].reverse()) {
@@ -76,7 +76,7 @@ export function summarisePod(pod: DeepReadonly<Pod>): PodSummary {
     }
     if (reason === 'Completed') {
       const failed = status.containerStatuses?.find(({ state }) => state?.terminated?.exitCode)?.state?.terminated;
-      if (isAnyRunning && hasCondition(pod, 'Ready')) reason = 'Running';
+      if (isAnyRunning && isConditionTrue(pod.status, 'Ready')) reason = 'Running';
       else if (failed !== undefined) reason = endText(failed);
       else if (isAnyRunning) reason = 'NotReady';
     }
@@ -102,8 +102,4 @@ function endText({ reason, signal = 0, exitCode }: Terminated): string {
 
 function isGated({ status }: DeepReadonly<Pod>): boolean {
   return (status?.conditions ?? []).some(({ type, reason }) => type === 'PodScheduled' && reason === 'SchedulingGated');
-}
-
-function hasCondition({ status }: DeepReadonly<Pod>, wanted: string): boolean {
-  return isConditionTrue(status, wanted);
 }

@@ -12,7 +12,7 @@ import { dnsLabel, invalids, nonNegativeQuantity } from './checks';
 const containerResources = new Set(['cpu', 'memory', 'ephemeral-storage']);
 
 /** Resources that only allow whole numbers. */
-const countedResources = new Set([
+export const countedResources = new Set([
   'pods',
   'resourcequotas',
   'services',

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { chmod, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type ImageConfig } from '#images';
-import { removeDirectory } from '#host';
+import { ignoreCodes, removeDirectory } from '#host';
 import { type ContainerConfig, type ContainerUser, type SandboxConfig } from '../container-runtime';
 import { type PodIdentity } from '../stats/pod-stats';
 import { type Layout } from './layout';
@@ -75,9 +75,7 @@ export class NativeRecords {
 
   /** Succeeds on a full disk, where a pod must end to free space. The old file only makes a later agent stop the sandbox again. */
   async putStoppedSandbox(record: SandboxRecord): Promise<void> {
-    await replace(this.layout.sandbox(record.id), record).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'ENOSPC' && error.code !== 'EDQUOT') throw error;
-    });
+    await replace(this.layout.sandbox(record.id), record).catch(ignoreCodes('ENOSPC', 'EDQUOT'));
     this.sandboxes.set(record.id, record);
   }
 
