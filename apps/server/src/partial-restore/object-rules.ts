@@ -17,7 +17,10 @@ export const UPLOADED_IMAGES = 'images.nestor.dev/uploadedimages';
 
 /** Whether the cluster creates the object by itself, or it describes only a moment. Such objects are left out without a message. */
 export function isDerived({ resource, object }: SavedObject): boolean {
-  const { name, labels = {} } = object.metadata ?? {};
+  const { name, namespace, labels = {} } = object.metadata ?? {};
+  const isOfApiServer = namespace === 'default' && name === 'kubernetes';
+  if (isOfApiServer && ['core/services', 'core/endpoints', 'discovery.k8s.io/endpointslices'].includes(resource))
+    return true;
   if (
     ['core/pods', 'batch/jobs', 'discovery.k8s.io/endpointslices', 'resource.k8s.io/resourceclaims'].includes(resource)
   )
