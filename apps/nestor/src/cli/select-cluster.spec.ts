@@ -77,6 +77,7 @@ it.each(['up', 'config', 'down --purge', 'snapshot restore a', 'store trio'])(
   async (line) => {
     createClusters(['dev'], 'dev');
     expect(await selectedBy(line)).toBe('default');
+    expect(notes.join().includes('--name selects one of: dev')).toBe(line !== 'up');
     expect(await selectedBy(`${line} --name dev`)).toBe('dev');
   },
 );
@@ -93,7 +94,8 @@ it('keeps the images and the store trio of the default directory reachable', asy
   createClusters(['dev'], 'dev');
   for (const folder of ['images', 'trio']) mkdirSync(join(scratch, 'home', folder));
   expect(await selectedBy('image ls')).toBe('default');
-  expect(await selectedBy('store status')).toBe('default');
+  for (const line of ['store status', 'store member remove 1', 'store snapshot save a'])
+    expect(await selectedBy(line)).toBe('default');
   expect(await selectedBy('status')).toBe('dev');
 });
 

@@ -23,9 +23,9 @@ interface Flags {
   readonly endpoints?: unknown;
 }
 
-const actsOnServer = /^(server .*|backup .*|config .*|upgrade)$/;
+const actsOnServer = /^(server .*|upgrade)$/;
 /** Commands that must stay away from a server's directory. */
-const changesDirectory = /^(up|down|snapshot \w+|node (join|reset)|store trio)$/;
+const changesDirectory = /^(up|down|snapshot \w+|node (join|reset)|store (trio|snapshot restore))$/;
 /** Commands that create or delete a cluster. A second `nestor down --purge` must not delete the next one. */
 const needsName = /^(up|config|down|snapshot restore|node \w+|store trio)$/;
 /** These take a context of the kubeconfig in the data directory. */
@@ -62,7 +62,7 @@ async function selectByFlags(command: Command, path: string): Promise<boolean> {
   if (context === undefined || kubeconfig !== undefined) return isDirectoryGiven;
   if (isDirectoryGiven && !combinesContext.test(path))
     command.error('error: --context, --name and --data-dir each select a cluster; give only one of them');
-  if (isDirectoryGiven || path === 'why') return true;
+  if (isDirectoryGiven || path === 'why') return isDirectoryGiven;
 
   const directory = await findDirectoryOfContext(context);
   if (directory !== undefined) command.setOptionValue('dataDir', directory.root);
@@ -92,7 +92,7 @@ async function findNamedCluster(home: DataDirectory, path: string): Promise<stri
   // Images and a trio of store members can be in the default directory without a cluster.
   if (path.startsWith('image ') && existsSync(home.images)) return undefined;
   if (path.startsWith('store ') && existsSync(home.trio)) return undefined;
-  if (path === 'up' || path === 'snapshot restore') return undefined;
+  if (path === 'up') return undefined;
   const named = (await namedDirectories()).map(dataDirectory).filter(({ clusterFile }) => existsSync(clusterFile));
   if (named.length === 0) return undefined;
   if (!needsName.test(path)) {
@@ -149,7 +149,7 @@ function readCurrentContext(kubeconfig: string | undefined): Promise<ContextSumm
   });
 }
 
-/** The command with its parent, such as `image load`. */
+/** The command with its parents, such as `store member add`. */
 function commandPath(command: Command): string {
-  return command.parent?.parent ? `${command.parent.name()} ${command.name()}` : command.name();
+  return command.parent?.parent ? `${commandPath(command.parent)} ${command.name()}` : command.name();
 }
