@@ -7,6 +7,7 @@ import {
   loadKubeconfig,
 } from '#client';
 import { hasReason, UserError } from '#machinery';
+import { commandFor } from './data-directory/cluster-names';
 import { dataDirectory } from './data-directory/data-directory';
 
 /** Selects the cluster: the one that `kubeconfig` and `context` name as for kubectl, or by default the one in the data directory. */
@@ -23,8 +24,11 @@ export function isLocalCluster({ kubeconfig, isRemote }: AdministratorOptions): 
   return kubeconfig === undefined && !isRemote;
 }
 
+/** `statusCommand` says why a cluster on this machine does not respond. */
+type Access = ClusterAccess & { readonly statusCommand?: string };
+
 /** The server and the credentials of the selected cluster. */
-export async function readCredentials(options: AdministratorOptions): Promise<ClusterAccess> {
+export async function readCredentials(options: AdministratorOptions): Promise<Access> {
   const {
     dataDir,
     context,
@@ -34,9 +38,11 @@ export async function readCredentials(options: AdministratorOptions): Promise<Cl
     throw new UserError(
       `there is no kubeconfig at ${kubeconfig}; start a cluster, or select one with --name or --kubeconfig`,
     );
-  return loadKubeconfig({ kubeconfig, context, isLocal: isLocalCluster(options) }).catch((error: unknown) => {
+  const isLocal = isLocalCluster(options);
+  const access = await loadKubeconfig({ kubeconfig, context, isLocal }).catch((error: unknown) => {
     throw error instanceof KubeconfigError ? new UserError(error.message, { cause: error }) : error;
   });
+  return isLocal ? { ...access, statusCommand: commandFor(dataDirectory(dataDir), 'status') } : access;
 }
 
 /** Calls `use` with an API client that has administrator rights, and closes the client afterwards. */
@@ -48,17 +54,15 @@ export async function asAdministrator<T>(
 }
 
 /** Calls `use` with an API client for the cluster, and closes the client afterwards. */
-export async function withCluster<T>(
-  access: ClusterAccess,
-  use: (client: ClosableObjectClient) => Promise<T>,
-): Promise<T> {
+export async function withCluster<T>(access: Access, use: (client: ClosableObjectClient) => Promise<T>): Promise<T> {
   const client = createKubeconfigClient(access, { userAgent: 'nestor/v1.36.2', connections: 1 });
   try {
     return await use(client);
   } catch (error) {
     const through = access.proxyUrl === undefined ? '' : ` through the proxy ${new URL(access.proxyUrl).host}`;
+    const advice = access.statusCommand === undefined ? '' : `; see ${access.statusCommand}`;
     if (hasReason(error, 'ServiceUnavailable'))
-      throw new UserError(`the cluster at ${access.server} does not respond${through}`);
+      throw new UserError(`the cluster at ${access.server} does not respond${through}${advice}`);
     throw error;
   } finally {
     await client.close();

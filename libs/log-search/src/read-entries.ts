@@ -57,7 +57,7 @@ export async function readStoredEntries(
       return page;
     } catch (error) {
       if (hasReason(error, 'NotFound'))
-        throw new UserError('the cluster collects no logs: start it with nestor up --logs');
+        throw new UserError('the cluster collects no logs: add --logs to the nestor up command that starts it');
       if (hasReason(error, 'BadRequest', 'Forbidden')) throw new UserError(errorMessage(error));
       throw error;
     }

@@ -41,7 +41,8 @@ export async function down(options: { dataDir: string; purge: boolean; timeout: 
     await removeAll(directory, last);
     await removeEmptyParent(directory);
     const kept = last.foreign.length === 0 ? '' : ` that Nestor created. Kept: ${someOf(last.foreign)}`;
-    console.log(`Removed everything in ${directory.root}${kept}.`);
+    const isEmpty = contents.own.length + last.own.length === 0;
+    console.log(isEmpty ? 'There was no cluster to remove.' : `Removed everything in ${directory.root}${kept}.`);
   } else if (stopped) {
     console.log(`Containers keep running; ${commandFor(directory, 'down --purge')} removes them and all data.`);
   }

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { type ClusterAccess, createKubeconfigClient, KubeconfigError, loadKubeconfig } from '#client';
 import {
+  commandFor,
   dataDirectory,
   type DataDirectory,
   hasNamespace,
@@ -37,7 +38,7 @@ export async function withCluster<T>(options: ClusterOptions, use: (cluster: Clu
     return await use({ client, access, local: directory && localCluster(directory) });
   } catch (error) {
     if (directory !== undefined && hasReason(error, 'ServiceUnavailable'))
-      throw new UserError(`the cluster at ${access.server} does not respond; start it: nestor up --detach`);
+      throw new UserError(`the cluster at ${access.server} does not respond; see ${commandFor(directory, 'status')}`);
     if (options.namespace === undefined && hasReason(error, 'Forbidden'))
       throw new UserError(`${errorMessage(error)}; if your role is limited to one namespace, add --namespace`);
     throw error instanceof ApiError ? new UserError(error.message, { cause: error }) : error;
@@ -106,7 +107,7 @@ async function selectCluster({
   if (kubeconfig === undefined && context === undefined) {
     if (local !== undefined) return { access: local, directory };
     throw new UserError(
-      `there is no cluster in ${directory.root}; start one with nestor up --detach, or select one with --kubeconfig or --context`,
+      `there is no cluster in ${directory.root}; start one with ${commandFor(directory, 'up --detach')}, or select one with --kubeconfig or --context`,
     );
   }
   const access = await loadKubeconfig({ kubeconfig, context });

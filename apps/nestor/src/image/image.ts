@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { asAdministrator, ask, dataDirectory, readCredentials, withCluster } from '#cluster';
 import {
@@ -97,7 +98,9 @@ export async function importImage(file: string, name: string | undefined, option
 export async function listImages(options: ImageOptions & OutputOptions): Promise<void> {
   const remote = await openRemote(options);
   if (remote !== undefined) return listUploads(remote, options);
-  const images = await (await openLocal(options)).list();
+  const hasDirectory = existsSync(options.dataDir);
+  if (!hasDirectory) console.error(`Note: there is no cluster in ${options.dataDir}`);
+  const images = hasDirectory ? await (await openLocal(options)).list() : [];
   if (options.output === 'json')
     return printJson(images.map(({ id, tags, digests, sizeBytes }) => ({ id, tags, digests, sizeBytes })));
   const rows = images.flatMap(({ id, tags, digests, sizeBytes }) => {

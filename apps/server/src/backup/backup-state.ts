@@ -117,7 +117,8 @@ export function describeState(
     if (isRunning) lines.push(`${what} is running`);
     else problems.push(`${what} failed: ${attempt.error ?? 'it was interrupted'}`);
   }
-  if (schedule === undefined) lines.push('next backup: not scheduled; set backupLocation in cluster.yaml');
+  if (schedule === undefined)
+    lines.push('next backup: not scheduled; run nestor server config set backupLocation=LOCATION');
   else if (!isRunning) {
     const expected = dueAt(schedule, { last });
     if (now > expected + GRACE_MS) problems.push(`the backup that was due at ${formatTime(expected)} is overdue`);

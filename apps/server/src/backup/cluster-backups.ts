@@ -39,7 +39,7 @@ export class ClusterBackups {
     for (const gap of describeGaps(summary)) this.note(`the backup ${gap}`);
     if (server.config.options.backupKeyFile === undefined)
       this.note(
-        'it is not encrypted, and has all Secrets and keys; set backupKeyFile in cluster.yaml to encrypt backups',
+        'it is not encrypted, and has all Secrets and keys; nestor server config set backupKeyFile=FILE encrypts backups',
       );
     return summary;
   }

@@ -82,7 +82,7 @@ async function readS3Credentials(file: string | undefined): Promise<S3Credential
     return { accessKeyId, secretAccessKey, sessionToken: valueOf('AWS_SESSION_TOKEN') };
   throw new UserError(
     file === undefined
-      ? 'S3 needs credentials: set backupS3CredentialsFile in cluster.yaml, or without a server pass --s3-credentials-file'
+      ? 'S3 needs credentials: run nestor server config set backupS3CredentialsFile=FILE, or without a server pass --s3-credentials-file'
       : `${file} must have the lines aws_access_key_id = … and aws_secret_access_key = …`,
   );
 }

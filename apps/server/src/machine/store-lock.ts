@@ -47,7 +47,7 @@ export async function withClusterLock<T>(
     const { id: lease } = await store.leaseGrant(TTL_SECONDS).catch((error: unknown) => {
       if (!(error instanceof StoreError)) throw error;
       throw new UserError(
-        `the ${activity} has not begun, because the store is not available (${error.message}); see nestor status`,
+        `nothing was done, because the store is not available (${error.message}); see nestor status`,
         { cause: error },
       );
     });

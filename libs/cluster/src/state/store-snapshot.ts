@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { UserError } from '#machinery';
+import { commandFor } from '../data-directory/cluster-names';
 import { ask, requestSnapshot } from '../data-directory/control-socket';
 import { dataDirectory } from '../data-directory/data-directory';
 
@@ -7,11 +8,12 @@ const DIGEST_BYTES = 32;
 
 /** Reads from the process of `nestor up`, which has the store of a cluster without members. */
 export async function snapshotOfCluster(dataDir: string): Promise<AsyncIterable<Uint8Array>> {
-  const { root, socket } = dataDirectory(dataDir);
+  const directory = dataDirectory(dataDir);
+  const { root, socket } = directory;
   const report = await ask(socket, 'report');
   if (report === undefined) {
     throw new UserError(
-      `no cluster is running on ${root}: start it with nestor up, or name store members with --endpoints`,
+      `no cluster is running on ${root}: start it with ${commandFor(directory, 'up')}, or name store members with --endpoints`,
     );
   }
   if (report.phase !== 'ready')
