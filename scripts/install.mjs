@@ -27,7 +27,7 @@ const BUILD_DEPENDENCIES = [
   // For the generated sources.
   ...['@bufbuild', '@kubernetes/client-node', 'ts-proto'],
   // For the dashboard's page.
-  ...['@codemirror', '@lezer', '@tanstack', '@xterm', 'react', 'react-dom', 'uplot'],
+  ...['@codemirror', '@lezer', '@tanstack', '@xterm', 'diff', 'react', 'react-dom', 'uplot'],
 ];
 /** Install scripts would compile parts of ssh2 that nothing here uses, and run the build. */
 const NPM_INSTALL = 'npm install --no-save --ignore-scripts --include=dev --no-audit --no-fund --loglevel=error';
