@@ -1,11 +1,9 @@
-import { once } from 'node:events';
-import { get, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { Inject, Injectable } from '@nestjs/common';
 import { healthPorts, type ProcessName } from '#cluster';
-import { delay, errorMessage, getOrCreate, systemClock, UserError } from '#machinery';
+import { delay, getOrCreate, systemClock, UserError } from '#machinery';
 import { RotatingLog, type SupervisedProcess } from '#host';
+import { HttpRequestError, sendRequest } from '#http';
 import { type Logger } from '#telemetry';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
@@ -130,19 +128,17 @@ export class ProcessGroup {
 /** Resolves with the reason why the process is not ready, if there is one. */
 export async function checkHealth(name: ProcessName): Promise<string | undefined> {
   const path = name === 'nats' ? '/healthz' : '/readyz';
-  const signal = AbortSignal.timeout(CHECK_MS);
   try {
-    const request = get({ host: '127.0.0.1', port: healthPorts[name], path, agent: false, signal });
-    const [response] = (await once(request, 'response')) as [IncomingMessage];
-    const body = await text(response);
-    if (response.statusCode === 200) return undefined;
-    const failed = body.split('\n').filter((line) => line.startsWith('[-]'));
+    const { status, text } = await sendRequest(`http://127.0.0.1:${healthPorts[name]}${path}`, { timeoutMs: CHECK_MS });
+    if (status === 200) return undefined;
+    const failed = text.split('\n').filter((line) => line.startsWith('[-]'));
     return (
       failed.map((line) => `its check ${line.slice(3).replace(': reason withheld', '')}`).join('; ') ||
-      `its health check responds with ${response.statusCode}`
+      `its health check responds with ${status}`
     );
   } catch (error) {
-    if (signal.aborted) return `its health check timed out after ${CHECK_MS / 1000} s`;
-    return (error as NodeJS.ErrnoException).code === 'ECONNREFUSED' ? 'it is starting' : errorMessage(error);
+    if (!(error instanceof HttpRequestError)) throw error;
+    if (error.code === 'ETIMEDOUT') return `its health check ${error.reason}`;
+    return error.code === 'ECONNREFUSED' ? 'it is starting' : error.reason;
   }
 }

@@ -11,7 +11,8 @@ export async function handOver(replicator: Replicator, clock: Clock): Promise<vo
   const transferee = mayHandOver ? findTransferee(replicator.status()) : undefined;
   if (transferee === undefined) return;
   replicator.transferLeadership(transferee);
-  for (const deadline = clock.monotonic() + replicator.electionMs; replicator.isLeader || replicator.leader === 0n;) {
+  const deadline = clock.monotonic() + replicator.electionMs;
+  while (replicator.isLeader || replicator.leader === 0n) {
     const left = deadline - clock.monotonic();
     if (left <= 0 || replicator.failure !== undefined) return;
     await replicator.leaderChange(left);
