@@ -1,5 +1,5 @@
 import { findType, useNamespace } from '../cluster';
-import { Notice, Section, Spinner, Status } from '../components';
+import { Notice, PlainTable, Section, Spinner, Status } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { useCluster, useFeeds } from '../kubernetes-react';
 import { TabLink } from '../resource-list';
@@ -55,20 +55,11 @@ export function ProjectsPage() {
       {projects.size === 0 && <Notice kind="empty" title={t.none} />}
       {[...projects.keys()].sort().map((title) => (
         <Section key={title} title={title}>
-          <table className="plain-table">
-            <thead>
-              <tr>
-                {[t.service, t.status, t.ports, t.dependencies, t.actions].map((name) => (
-                  <th key={name}>{name}</th>
-                ))}
-              </tr>
-            </thead>
-            <tbody>
-              {projects.get(title)?.map((service) => (
-                <ServiceRow key={objectPath(service.workload)} {...service} />
-              ))}
-            </tbody>
-          </table>
+          <PlainTable columns={[t.service, t.status, t.ports, t.dependencies, t.actions]}>
+            {projects.get(title)?.map((service) => (
+              <ServiceRow key={objectPath(service.workload)} {...service} />
+            ))}
+          </PlainTable>
         </Section>
       ))}
     </div>

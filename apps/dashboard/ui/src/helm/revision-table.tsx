@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import { Age, Button, Notice, Spinner, Status, type Tone } from '../components';
+import { Age, Button, Notice, PlainTable, Spinner, Status, type Tone } from '../components';
 import { useMessages } from '../i18n';
 import { type FeedSnapshot } from '../kubernetes';
 import { Link, releasePath } from '../router';
@@ -47,20 +47,11 @@ export function RevisionTable({ revisions, isHistory = false }: RevisionTablePro
   const identity = isHistory ? [] : [t.name, t.namespace];
   return (
     <div className="card section">
-      <table className="plain-table">
-        <thead>
-          <tr>
-            {[...identity, t.revision, t.status, t.chart, t.appVersion, t.updated, t.description].map((name) => (
-              <th key={name}>{name}</th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {revisions.slice(0, count).map((revision) => (
-            <RevisionRow key={revision.secret.metadata.uid} revision={revision} isHistory={isHistory} />
-          ))}
-        </tbody>
-      </table>
+      <PlainTable columns={[...identity, t.revision, t.status, t.chart, t.appVersion, t.updated, t.description]}>
+        {revisions.slice(0, count).map((revision) => (
+          <RevisionRow key={revision.secret.metadata.uid} revision={revision} isHistory={isHistory} />
+        ))}
+      </PlainTable>
       {revisions.length > count && (
         <p className="section-note">
           <Button onClick={() => setCount(count + pageSize)}>{t.more}</Button>

@@ -1,4 +1,4 @@
-import { Field, Tabs } from '../components';
+import { Field, Select, Tabs } from '../components';
 import { useNamespace } from '../cluster';
 import { defineMessages, useMessages } from '../i18n';
 import { replaceQuery, useLocation } from '../router';
@@ -74,18 +74,18 @@ export function HistoryPage() {
       <div className="history-filter">
         <Field label={t.period}>
           {(attributes) => (
-            <select
+            <Select
               {...attributes}
-              className="input"
+
               value={since}
-              onChange={(event) => replaceQuery({ since: event.target.value })}
+              onChange={(value) => replaceQuery({ since: value })}
             >
               {periods.map((id) => (
                 <option key={id} value={id}>
                   {t[id]}
                 </option>
               ))}
-            </select>
+            </Select>
           )}
         </Field>
         <QueryField label={t.kind} parameter="kind" value={kind} />
@@ -93,15 +93,15 @@ export function HistoryPage() {
         {collection === 'changes' && (
           <Field label={t.author}>
             {(attributes) => (
-              <select
+              <Select
                 {...attributes}
-                className="input"
+
                 value={isByUsers ? 'users' : 'anyone'}
-                onChange={(event) => replaceQuery({ by: event.target.value })}
+                onChange={(value) => replaceQuery({ by: value })}
               >
                 <option value="users">{t.users}</option>
                 <option value="anyone">{t.anyone}</option>
-              </select>
+              </Select>
             )}
           </Field>
         )}

@@ -53,11 +53,8 @@ interface GroupList {
 const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
 /** Asks the API server which types it serves, in two requests. */
-export async function discover(
-  client: Pick<KubernetesClient, 'request'>,
-  options: { signal?: AbortSignal } = {},
-): Promise<Discovery> {
-  const request = (path: string) => client.request<GroupList>('GET', path, { ...options, accept: aggregated });
+export async function discover(client: Pick<KubernetesClient, 'request'>): Promise<Discovery> {
+  const request = (path: string) => client.request<GroupList>('GET', path, { accept: aggregated });
   const lists = await Promise.all([request('/api'), request('/apis')]);
   return discoveryOf(lists);
 }

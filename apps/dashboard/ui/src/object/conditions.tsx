@@ -1,5 +1,5 @@
 import type { Condition } from '#machinery';
-import { Age, Section, Status, type Tone } from '../components';
+import { Age, PlainTable, Section, Status, type Tone } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject } from '../kubernetes';
 import { conditionTone } from './condition-tone';
@@ -16,21 +16,11 @@ export function Conditions({ object }: { object: KubernetesObject & { status?: {
   if (!Array.isArray(conditions) || conditions.length === 0) return undefined;
   return (
     <Section title={t.title}>
-      <table className="plain-table">
-        <thead>
-          <tr>
-            <th>{t.type}</th>
-            <th>{t.reason}</th>
-            <th>{t.message}</th>
-            <th>{t.since}</th>
-          </tr>
-        </thead>
-        <tbody>
-          {(conditions as Condition[]).map((condition) => (
-            <ConditionRow key={condition.type} condition={condition} tone={conditionTone(condition)} />
-          ))}
-        </tbody>
-      </table>
+      <PlainTable columns={[t.type, t.reason, t.message, t.since]}>
+        {(conditions as Condition[]).map((condition) => (
+          <ConditionRow key={condition.type} condition={condition} tone={conditionTone(condition)} />
+        ))}
+      </PlainTable>
     </Section>
   );
 }

@@ -1,5 +1,5 @@
 import { type Container, type ContainerStatus, type Pod } from '../api-types';
-import { Age, Section, Status } from '../components';
+import { Age, PlainTable, Section, Status } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject } from '../kubernetes';
 import { describeState } from './container-state';
@@ -42,30 +42,17 @@ export function Containers({ object }: { object: KubernetesObject }) {
   const initial = podSpec.initContainers ?? [];
   return (
     <Section title={t.title}>
-      <table className="plain-table">
-        <thead>
-          <tr>
-            <th>{t.name}</th>
-            {status && <th>{t.state}</th>}
-            {status && <th>{t.restarts}</th>}
-            <th>{t.image}</th>
-            <th>{t.requests}</th>
-            <th>{t.limits}</th>
-            <th>{t.ports}</th>
-          </tr>
-        </thead>
-        <tbody>
-          {[...initial, ...podSpec.containers].map((container) => (
-            <ContainerRow
-              key={container.name}
-              container={container}
-              isInitial={initial.includes(container)}
-              hasStatus={status !== undefined}
-              status={statuses.find(({ name }) => name === container.name)}
-            />
-          ))}
-        </tbody>
-      </table>
+      <PlainTable columns={[t.name, ...(status ? [t.state, t.restarts] : []), t.image, t.requests, t.limits, t.ports]}>
+        {[...initial, ...podSpec.containers].map((container) => (
+          <ContainerRow
+            key={container.name}
+            container={container}
+            isInitial={initial.includes(container)}
+            hasStatus={status !== undefined}
+            status={statuses.find(({ name }) => name === container.name)}
+          />
+        ))}
+      </PlainTable>
     </Section>
   );
 }

@@ -1,5 +1,5 @@
 import { type ClusterEvent } from '../api-types';
-import { Age, Section, Status } from '../components';
+import { Age, PlainTable, Section, Status } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject } from '../kubernetes';
 import { useCluster, useFeed } from '../kubernetes-react';
@@ -50,30 +50,20 @@ export function Events({ object }: { object: KubernetesObject }) {
       {events.length === 0 ? (
         <p className="section-note muted">{whyEmpty()}</p>
       ) : (
-        <table className="plain-table">
-          <thead>
-            <tr>
-              <th>{t.reason}</th>
-              <th>{t.message}</th>
-              <th>{t.count}</th>
-              <th>{t.last}</th>
+        <PlainTable columns={[t.reason, t.message, t.count, t.last]}>
+          {events.map((event) => (
+            <tr key={event.metadata.uid}>
+              <td>
+                <Status tone={event.type === 'Warning' ? 'progress' : 'neutral'}>{event.reason ?? ''}</Status>
+              </td>
+              <td className="prose">{event.message}</td>
+              <td data-label={t.count}>{event.series?.count ?? event.count ?? 1}</td>
+              <td>
+                <Age since={timeOf(event)} />
+              </td>
             </tr>
-          </thead>
-          <tbody>
-            {events.map((event) => (
-              <tr key={event.metadata.uid}>
-                <td>
-                  <Status tone={event.type === 'Warning' ? 'progress' : 'neutral'}>{event.reason ?? ''}</Status>
-                </td>
-                <td className="prose">{event.message}</td>
-                <td data-label={t.count}>{event.series?.count ?? event.count ?? 1}</td>
-                <td>
-                  <Age since={timeOf(event)} />
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
+          ))}
+        </PlainTable>
       )}
     </Section>
   );

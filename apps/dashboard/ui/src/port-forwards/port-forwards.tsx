@@ -1,6 +1,6 @@
 import { type FormEvent, useState } from 'react';
 import { type Pod } from '../api-types';
-import { Button, Field, Notice, Section, Spinner } from '../components';
+import { Button, Field, Notice, PlainTable, Section, Spinner } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject, type ResourceType } from '../kubernetes';
 import { useCluster, useFeed } from '../kubernetes-react';
@@ -151,33 +151,24 @@ const urlOf = ({ localPort }: PortForward) => `https://${location.hostname}:${lo
 function ForwardTable({ items, stop }: { items: readonly PortForward[]; stop: PortForwards['stop'] }) {
   const t = useMessages(messages);
   return (
-    <table className="plain-table with-buttons">
-      <thead>
-        <tr>
-          <th>{t.address}</th>
-          <th>{t.target}</th>
-          <th>{t.action}</th>
+    <PlainTable variant="with-buttons" columns={[t.address, t.target, t.action]}>
+      {items.map((forward) => (
+        <tr key={forward.localPort}>
+          <td>
+            <a href={urlOf(forward)} target="_blank" rel="noopener noreferrer">
+              {urlOf(forward)}
+            </a>
+          </td>
+          <td>
+            <Link to={objectPath({ resource: 'pods', namespace: forward.namespace, name: forward.pod })}>
+              {`${forward.namespace}/${forward.pod}:${forward.port}`}
+            </Link>
+          </td>
+          <td>
+            <Button onClick={() => stop(forward)}>{t.stop}</Button>
+          </td>
         </tr>
-      </thead>
-      <tbody>
-        {items.map((forward) => (
-          <tr key={forward.localPort}>
-            <td>
-              <a href={urlOf(forward)} target="_blank" rel="noopener noreferrer">
-                {urlOf(forward)}
-              </a>
-            </td>
-            <td>
-              <Link to={objectPath({ resource: 'pods', namespace: forward.namespace, name: forward.pod })}>
-                {`${forward.namespace}/${forward.pod}:${forward.port}`}
-              </Link>
-            </td>
-            <td>
-              <Button onClick={() => stop(forward)}>{t.stop}</Button>
-            </td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
+      ))}
+    </PlainTable>
   );
 }

@@ -1,5 +1,5 @@
 import { Fragment, type ReactNode, useState } from 'react';
-import { Button, Section } from '../../components';
+import { Button, PlainTable, Section } from '../../components';
 import { useMessages } from '../../i18n';
 import { Link, objectPath } from '../../router';
 import { type Block, isEmpty, type Value } from './model';
@@ -37,26 +37,17 @@ function Table({ columns, rows }: Required<Pick<Block, 'columns' | 'rows'>>) {
   const shown = isComplete ? rows : rows.slice(0, shownRows);
   return (
     <>
-      <table className="plain-table wrapping">
-        <thead>
-          <tr>
+      <PlainTable variant="wrapping" columns={used.map(([, name]) => name)}>
+        {shown.map((row, position) => (
+          <tr key={position}>
             {used.map(([index, name]) => (
-              <th key={index}>{name}</th>
+              <td key={index} data-label={name}>
+                {render(row[index])}
+              </td>
             ))}
           </tr>
-        </thead>
-        <tbody>
-          {shown.map((row, position) => (
-            <tr key={position}>
-              {used.map(([index, name]) => (
-                <td key={index} data-label={name}>
-                  {render(row[index])}
-                </td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
+        ))}
+      </PlainTable>
       {shown.length < rows.length && (
         <p className="section-note">
           <Button onClick={() => setComplete(true)}>{t.showAll(rows.length)}</Button>

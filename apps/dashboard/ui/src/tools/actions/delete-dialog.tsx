@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import { Field, Notice } from '../../components';
+import { Field, Notice, Select } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
 import { ActionDialog } from './action-dialog';
 import { type ActionDialogContext } from './context';
@@ -66,18 +66,18 @@ export function DeleteDialog({ type, object, requests, onDone, onDeleted, onClos
       ) : (
         <Field label={t.dependents}>
           {(attributes) => (
-            <select
+            <Select
               {...attributes}
-              className="input"
+
               value={policy}
-              onChange={(event) => setPolicy(event.target.value as typeof policy)}
+              onChange={(value) => setPolicy(value as typeof policy)}
             >
               {policies.map((id) => (
                 <option key={id} value={id}>
                   {t[id]}
                 </option>
               ))}
-            </select>
+            </Select>
           )}
         </Field>
       )}

@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useRef, useState, useSyncExternalStore } from 'react';
-import { Button, Notice, Spinner } from '../../components';
+import { Button, Notice, Select, Spinner } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
 import { type KubernetesObject, type ResourceType } from '../../kubernetes';
 import { useCluster, useFeed } from '../../kubernetes-react';
@@ -157,30 +157,20 @@ export function LogViewer({ type, object }: LogViewerProps) {
           value={search}
           onChange={(event) => setSearch(event.target.value)}
         />
-        <select
-          className="input"
-          aria-label={t.container}
-          value={container}
-          onChange={(event) => setContainer(event.target.value)}
-        >
+        <Select aria-label={t.container} value={container} onChange={setContainer}>
           <option value="">{t.all}</option>
           {names.map((own) => (
             <option key={own}>{own}</option>
           ))}
-        </select>
-        <select
-          className="input"
-          aria-label={t.since}
-          value={sinceSeconds}
-          onChange={(event) => setSinceSeconds(Number(event.target.value))}
-        >
+        </Select>
+        <Select aria-label={t.since} value={sinceSeconds} onChange={(value) => setSinceSeconds(Number(value))}>
           <option value={0}>{t.recent}</option>
           {periods.map((seconds) => (
             <option key={seconds} value={seconds}>
               {seconds < 3600 ? t.minutes(seconds / 60) : t.hours(seconds / 3600)}
             </option>
           ))}
-        </select>
+        </Select>
         <Check label={t.previous} isChecked={previous} onChange={setPrevious} />
         <Check label={t.wrap} isChecked={isWrapped} onChange={setWrapped} />
         <Check label={t.times} isChecked={hasTimes} onChange={setTimes} />

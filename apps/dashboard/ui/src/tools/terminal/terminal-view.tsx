@@ -1,7 +1,7 @@
 import { FitAddon } from '@xterm/addon-fit';
 import { Terminal as XTerm } from '@xterm/xterm';
 import { useEffect, useRef, useState } from 'react';
-import { Button, Notice } from '../../components';
+import { Button, Notice, Select } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
 import { Command, type CommandEnd, type KubernetesObject, type ResourceType } from '../../kubernetes';
 import { useAccess, useCluster } from '../../kubernetes-react';
@@ -92,27 +92,17 @@ export function TerminalView({ object }: TerminalViewProps) {
   return (
     <div className="stack terminal">
       <div className="log-tools">
-        <select
-          className="input"
-          aria-label={t.container}
-          value={target}
-          onChange={(event) => setContainer(event.target.value)}
-        >
+        <Select aria-label={t.container} value={target} onChange={setContainer}>
           {[...new Set([target, ...running])].map((own) => (
             <option key={own}>{own}</option>
           ))}
-        </select>
-        <select
-          className="input"
-          aria-label={t.shell}
-          value={shell}
-          onChange={(event) => setShell(event.target.value as Shell)}
-        >
+        </Select>
+        <Select aria-label={t.shell} value={shell} onChange={(value) => setShell(value as Shell)}>
           <option value="automatic">{t.automatic}</option>
           <option>bash</option>
           <option>sh</option>
           <option value="attach">{t.attach}</option>
-        </select>
+        </Select>
       </div>
       <Session
         key={`${target} ${shell} ${session}`}

@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useState, useSyncExternalStore } from 'react';
-import { Notice, Spinner } from '../../components';
+import { Notice, Select, Spinner } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
 import { type KubernetesObject, type ResourceType } from '../../kubernetes';
 import { useCluster, useFeed } from '../../kubernetes-react';
@@ -70,18 +70,13 @@ export function UsageCharts({ type, object }: UsageChartsProps) {
   return (
     <div className="stack">
       <div>
-        <select
-          className="input"
-          aria-label={t.period}
-          value={period}
-          onChange={(event) => setPeriod(Number(event.target.value))}
-        >
+        <Select aria-label={t.period} value={period} onChange={(value) => setPeriod(Number(value))}>
           {hours.map((count) => (
             <option key={count} value={count}>
               {count <= 24 ? t.hours(count) : t.days(count / 24)}
             </option>
           ))}
-        </select>
+        </Select>
       </div>
       <Charts subject={subject} period={period * 3600} />
     </div>

@@ -9,7 +9,6 @@ export type CursorContext = {
 } & ({ type: 'key'; siblings: readonly string[] } | { type: 'value' });
 
 interface Line {
-  start: number;
   /** The columns of the list markers (`-`) at the start of the line. */
   dashes: number[];
   /** The column of the first character after the indentation and list markers. */
@@ -24,7 +23,7 @@ interface Line {
  */
 export function contextAt(text: string, position: number): CursorContext | undefined {
   const start = text.lastIndexOf('\n', position - 1) + 1;
-  const current = parseLine(text.slice(start, position), start);
+  const current = parseLine(text.slice(start, position));
   if (current === undefined || /[#{[&*|>]/.test(current.value)) return undefined;
   const before = linesBefore(text, start);
   if (current.key !== undefined) {
@@ -38,13 +37,13 @@ export function contextAt(text: string, position: number): CursorContext | undef
   return { type: 'key', path, siblings: [...siblings, ...after], from: start + current.column };
 }
 
-function parseLine(text: string, start: number): Line | undefined {
+function parseLine(text: string): Line | undefined {
   const prefix = /^[ ]*(?:-(?:[ ]+|$))*/.exec(text)?.[0] ?? '';
   const rest = text.slice(prefix.length);
   if (rest.startsWith('#') || prefix.startsWith('---')) return undefined;
   const dashes = [...prefix.matchAll(/-/g)].map(({ index }) => index);
   const pair = /^("[^"]*"|'[^']*'|[^\s:#'"{[][^:#]*?):(?:\s+(.*)|$)/.exec(rest);
-  const line = { start, dashes, column: prefix.length };
+  const line = { dashes, column: prefix.length };
   if (pair === null) return { ...line, value: rest };
   return { ...line, key: (pair[1] ?? '').replace(/^["']|["']$/g, ''), value: pair[2] ?? '' };
 }
@@ -55,7 +54,7 @@ function* linesBefore(text: string, end: number): Generator<Line> {
     const start = text.lastIndexOf('\n', end - 2) + 1;
     const content = text.slice(start, end - 1);
     if (/^(---|\.\.\.)(\s|$)/.test(content)) return;
-    const line = content.trim() === '' ? undefined : parseLine(content, start);
+    const line = content.trim() === '' ? undefined : parseLine(content);
     if (line !== undefined) yield line;
     end = start;
   }
@@ -95,7 +94,7 @@ function siblingsAfter(text: string, column: number): string[] {
   const siblings: string[] = [];
   for (const content of text.split('\n')) {
     if (/^(---|\.\.\.)(\s|$)/.test(content)) break;
-    const line = content.trim() === '' ? undefined : parseLine(content, 0);
+    const line = content.trim() === '' ? undefined : parseLine(content);
     if (line === undefined) continue;
     if (line.column < column || (line.dashes[0] ?? column) < column) break;
     if (line.column === column && line.key !== undefined) siblings.push(line.key);
