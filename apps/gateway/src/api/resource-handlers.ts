@@ -244,9 +244,7 @@ export class ResourceHandlers {
     options: WriteOptions,
     context: WriteContext,
   ): Promise<KubernetesObject> {
-    const object = await decodeBody(request, expectedOf(resource), options.fieldValidation, (message) =>
-      context.warn(message),
-    );
+    const object = await decodeBody(request, expectedOf(resource), options.fieldValidation, context.warn);
     resource.strategy.setDefaults?.(object);
     request.audit?.requested(object);
     return object;

@@ -8,13 +8,8 @@ import {
   type SecureClientSessionOptions,
 } from 'node:http2';
 import { text } from 'node:stream/consumers';
+import { type HttpResponse } from '#http';
 import { type Harness } from './harness';
-
-export interface Http2Response {
-  readonly status: number;
-  readonly headers: IncomingHttpHeaders;
-  readonly text: string;
-}
 
 /** One HTTP/2 connection to a gateway. Requests have the administrator's token, unless `authorization` is given. */
 export class Http2Client {
@@ -31,14 +26,14 @@ export class Http2Client {
   }
 
   /** Sends the body without its length. */
-  call(method: string, path: string, body?: object, headers?: OutgoingHttpHeaders): Promise<Http2Response> {
+  call(method: string, path: string, body?: object, headers?: OutgoingHttpHeaders): Promise<HttpResponse> {
     const stream = this.open(method, path, headers);
     if (!stream.writableEnded) stream.end(JSON.stringify(body));
     return responseOf(stream);
   }
 }
 
-export async function responseOf(stream: ClientHttp2Stream): Promise<Http2Response> {
+export async function responseOf(stream: ClientHttp2Stream): Promise<HttpResponse> {
   const [headers] = (await once(stream, 'response')) as [IncomingHttpHeaders];
   return { status: Number(headers[':status']), headers, text: await text(stream) };
 }

@@ -1,18 +1,11 @@
-import { type ClusterRole, type ClusterRoleBinding, type PolicyRule, type Role, type RoleBinding } from '#api';
+import { type ClusterRole, type ClusterRoleBinding, type Role, type RoleBinding } from '#api';
 import { type DeepReadonly, forbidden, goQuote, jsonEquals, type KubernetesObject, notFound } from '#machinery';
+import { resourceAttributes } from '../../auth/authz/attributes';
 import { type AdmissionPlugin, type AdmissionRequest } from '../admission';
 import { type RbacAuthorizer } from '../../auth/authz/rbac-authorizer';
-import { breakDown, covers } from '../../auth/authz/rules';
-
-type Rule = DeepReadonly<PolicyRule>;
+import { allPermissions, breakDown, covers, type Rule } from '../../auth/authz/rules';
 
 const group = 'rbac.authorization.k8s.io';
-
-/** All permissions, which an aggregated role may get. */
-const everything: readonly Rule[] = [
-  { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
-  { verbs: ['*'], nonResourceURLs: ['*'] },
-];
 
 /**
  * Prevents privilege escalation. Writing a role requires all of its permissions or the verb `escalate`, and any
@@ -38,7 +31,7 @@ function checkRole(rbac: RbacAuthorizer, request: AdmissionRequest): void {
   confirm(rbac, request, role.rules ?? []);
   if (![role, request.old].some(isAggregated)) return;
   const owned = rbac.rulesFor(request.user, request.namespace);
-  if (everything.every((rule) => covers(owned, rule))) return;
+  if (allPermissions.every((rule) => covers(owned, rule))) return;
   const cause = 'must have cluster-admin privileges to use the aggregationRule';
   throw forbidden(request.resource.groupResource, request.name, cause);
 }
@@ -73,18 +66,7 @@ function may(
   resource: string,
   name: string,
 ): boolean {
-  const attributes = {
-    user,
-    verb,
-    isResourceRequest: true,
-    group,
-    resource,
-    subresource: '',
-    namespace,
-    name,
-    path: '',
-  };
-  return rbac.authorize(attributes).allowed;
+  return rbac.authorize(resourceAttributes(user, { verb, group, resource, namespace, name })).allowed;
 }
 
 /** @throws Forbidden with the missing permissions */

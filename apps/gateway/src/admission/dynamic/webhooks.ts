@@ -15,7 +15,6 @@ import {
   type KubernetesObject,
   parseJson,
 } from '#machinery';
-import { type ResourceTable } from '../../core/resources/resource-table';
 import { type ServedResource } from '../../core/resources/served-resource';
 import { SimulatedWebhookError, WebhookError } from '../../extensions/proxy/webhook-caller';
 import { type Authorizer } from '../../auth/authz/attributes';
@@ -24,17 +23,15 @@ import { convert, reviewRequest } from './admission-review';
 import { type CallPlace, noteResponse, noteMutation } from './audit-annotations';
 import { authorizerVariables } from './authorizer-variables';
 import { conditionsHold } from './match-conditions';
-import { matchRequest, type NamespaceLabels } from './match-resources';
+import { matchRequest } from './match-resources';
+import { type PolicyDependencies } from './policy-scope';
 import { replaceObject } from './replace-object';
 import { type ReviewResponse, type WebhookClient } from './webhook-client';
 
 type Webhook = DeepReadonly<MutatingWebhook | ValidatingWebhook>;
 
-export interface WebhookDependencies {
-  readonly table: ResourceTable;
+export interface WebhookDependencies extends PolicyDependencies {
   readonly client: WebhookClient;
-  readonly labelsOf: NamespaceLabels;
-  readonly authorizer: Authorizer;
 }
 
 const configurations = {

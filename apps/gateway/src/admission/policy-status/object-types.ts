@@ -1,24 +1,22 @@
 import { type CelType, listOf, mapOf, structOf, types } from '#cel';
 import { ruleTypeOf } from '#kinds/rules';
-import { type Schema } from '#machinery';
+import { getOrCreate, type Schema } from '#machinery';
 import { type ServedResource } from '../../core/resources/served-resource';
 
 const converted = new WeakMap<ServedResource, CelType>();
 
 /** The type of a resource's objects in expressions. */
 export function objectTypeOf(resource: ServedResource): CelType {
-  let type = converted.get(resource);
-  if (type === undefined) {
+  return getOrCreate(converted, resource, () => {
     const own = typeOf(resource.schema, resource.definition.kind, new Set());
     const { openApiSchema } = resource.strategy;
     const custom = openApiSchema && ruleTypeOf(openApiSchema, true, resource.definition.kind)?.type;
     // Rules of custom resources see only the name in the metadata, policies see all of it.
     const metadata = own.fields?.get('metadata') ?? types.dyn;
-    type =
-      custom === undefined ? own : structOf(custom.name, new Map([...(custom.fields ?? []), ['metadata', metadata]]));
-    converted.set(resource, type);
-  }
-  return type;
+    return custom === undefined
+      ? own
+      : structOf(custom.name, new Map([...(custom.fields ?? []), ['metadata', metadata]]));
+  });
 }
 
 /** @param around the structs that contain this one. A struct that contains itself has no type there */

@@ -7,8 +7,9 @@ import { ApiError, type Clock, badRequest, genericServerResponse } from '#machin
 import { type BusPermissions, issueBusToken } from '#pki';
 import { users as componentUsers } from '#process';
 import { authenticated } from '../../auth/authn/authenticator';
-import { type Attributes, type Authorizer } from '../../auth/authz/attributes';
+import { type Authorizer, resourceAttributes, type ResourceRequest } from '../../auth/authz/attributes';
 import { busCredentialsPath } from '../../auth/authz/union-authorizer';
+import { type GatewayConfig } from '../../config';
 import { type ApiRequest } from '../../core/request/api-request';
 import { jsonResult } from '../../core/request/api-result';
 import { type PathRoute } from '../../core/request/path-route';
@@ -19,12 +20,7 @@ const lifetimeMs = 24 * 3600_000;
 const nodePrefix = 'system:node:';
 const longestBody = 64 << 10;
 
-export interface BusCredentialsOptions {
-  readonly accountSeed: string;
-  readonly servers?: readonly string[];
-  readonly cluster?: { readonly file: string; readonly gateway: string };
-  /** Users that a component may act as, besides itself; undefined for users that are not components. */
-  readonly actsAs: (user: string) => readonly string[] | undefined;
+export interface BusCredentialsOptions extends NonNullable<GatewayConfig['bus']> {
   readonly groupsOf: (user: string) => readonly string[];
   readonly authorizer: Authorizer;
   readonly table: ResourceTable;
@@ -136,20 +132,8 @@ function watchableResources({ table, roles = [] }: BusCredentialsOptions): { gro
   return [...served, ...declared].filter(({ verbs }) => verbs.includes('watch'));
 }
 
-function isAllowed(
-  authorizer: Authorizer,
-  user: UserInfo,
-  request: Pick<Attributes, 'verb' | 'group' | 'resource'> & Partial<Pick<Attributes, 'subresource'>>,
-): boolean {
-  return authorizer.authorize({
-    user,
-    isResourceRequest: true,
-    subresource: '',
-    ...request,
-    namespace: '',
-    name: '',
-    path: '',
-  }).allowed;
+function isAllowed(authorizer: Authorizer, user: UserInfo, request: ResourceRequest): boolean {
+  return authorizer.authorize(resourceAttributes(user, request)).allowed;
 }
 
 function isNode({ name, groups }: UserInfo): boolean {
@@ -171,13 +155,7 @@ async function publicKeyOf({ body }: ApiRequest): Promise<string> {
 }
 
 function notForYou({ name }: UserInfo): ApiError {
-  return new ApiError({
-    kind: 'Status',
-    apiVersion: 'v1',
-    metadata: {},
-    status: 'Failure',
-    message: `user ${JSON.stringify(name)} is no component of this cluster and gets no credentials for its bus`,
-    reason: 'Forbidden',
-    code: 403,
-  });
+  const message = `user ${JSON.stringify(name)} is no component of this cluster and gets no credentials for its bus`;
+  const { details: _, ...status } = genericServerResponse(403).status;
+  return new ApiError({ ...status, message });
 }

@@ -50,9 +50,7 @@ export class BindingHandler implements SubresourceHandler {
     const options = parseWriteOptions(request.query, 'CreateOptions');
     const { context, warnings } = this.handlers.context(request, info, options, info.name);
     const expected = { group: '', version: 'v1', kind: 'Binding', schema };
-    const binding = (await decodeBody(request, expected, options.fieldValidation, (text) =>
-      context.warn(text),
-    )) as Binding;
+    const binding = (await decodeBody(request, expected, options.fieldValidation, context.warn)) as Binding;
     checkNamespace(binding, bindings, info.namespace);
     const name = binding.metadata?.name ?? '';
     const admitted = admissionRequest('CREATE', pods, { ...context, subresource: 'binding' }, binding, undefined);

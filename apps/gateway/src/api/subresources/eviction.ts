@@ -47,9 +47,7 @@ export class EvictionHandler implements SubresourceHandler {
     const budgets = this.table.require(resources.podDisruptionBudgets);
     const options = parseWriteOptions(request.query, 'CreateOptions');
     const { context, warnings } = this.handlers.context(request, info, options, info.name);
-    const eviction = (await decodeBody(request, expected, options.fieldValidation, (text) =>
-      context.warn(text),
-    )) as Eviction;
+    const eviction = (await decodeBody(request, expected, options.fieldValidation, context.warn)) as Eviction;
     if ((eviction.metadata?.name ?? '') !== info.name) {
       throw badRequest('name in URL does not match name in Eviction object');
     }

@@ -73,7 +73,7 @@ export class ScaleHandler implements SubresourceHandler {
   async update(request: ApiRequest, info: RequestInfo, resource: ServedResource): Promise<ApiResult> {
     const options = parseWriteOptions(request.query, 'UpdateOptions');
     const { context, warnings } = this.handlers.context(request, info, options, info.name);
-    const scale = (await decodeBody(request, expected, options.fieldValidation, (text) => context.warn(text))) as Scale;
+    const scale = (await decodeBody(request, expected, options.fieldValidation, context.warn)) as Scale;
     checkName(scale, info.name);
     return this.write(resource, context, warnings, () => scale);
   }

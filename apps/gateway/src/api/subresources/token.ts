@@ -63,9 +63,7 @@ export class TokenHandler implements SubresourceHandler {
     };
     const options = parseWriteOptions(request.query, 'CreateOptions');
     const { context, warnings } = this.handlers.context(request, info, options, info.name);
-    const body = (await decodeBody(request, expected, options.fieldValidation, (text) =>
-      context.warn(text),
-    )) as TokenRequest;
+    const body = (await decodeBody(request, expected, options.fieldValidation, context.warn)) as TokenRequest;
     const admitted = admissionRequest('CREATE', accounts, context, body, undefined);
     await this.admission.mutate(admitted);
     const account = (await this.reader.get(accounts, info.namespace, info.name, '')).object;

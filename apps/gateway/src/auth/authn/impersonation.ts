@@ -2,7 +2,7 @@ import { type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import { unescape } from 'node:querystring';
 import { type UserInfo } from '#kinds';
 import { appendTo, badRequest } from '#machinery';
-import { type Attributes } from '../authz/attributes';
+import { type Attributes, resourceAttributes } from '../authz/attributes';
 import { authenticated } from './authenticator';
 
 /** Throws Forbidden unless the request is allowed. */
@@ -41,17 +41,9 @@ export function impersonate(
     return user;
   }
   const check = (group: string, resource: string, named: string, namespace = '', subresource = ''): void =>
-    gate.authorize({
-      user,
-      verb: 'impersonate',
-      isResourceRequest: true,
-      group,
-      resource,
-      subresource,
-      namespace,
-      name: named,
-      path: '',
-    });
+    gate.authorize(
+      resourceAttributes(user, { verb: 'impersonate', group, resource, subresource, namespace, name: named }),
+    );
   const account = serviceAccountOf(name);
   if (account === undefined) check('', 'users', name);
   else check('', 'serviceaccounts', account.name, account.namespace);

@@ -47,5 +47,15 @@ export function attributesOf(user: UserInfo, info: RequestInfo, query: URLSearch
   };
 }
 
+/** Absent fields are ''. */
+export type ResourceRequest = Pick<Attributes, 'verb' | 'group' | 'resource'> &
+  Partial<Pick<Attributes, 'subresource' | 'namespace' | 'name'>>;
+
+/** The attributes for an additional check, such as `bind` or `impersonate`. */
+export function resourceAttributes(user: UserInfo, request: ResourceRequest): Attributes {
+  const { verb, group, resource, subresource = '', namespace = '', name = '' } = request;
+  return { user, verb, isResourceRequest: true, group, resource, subresource, namespace, name, path: '' };
+}
+
 /** The `Authorizer` that decides about all requests. RBAC alone is `RbacAuthorizer`. */
 export const AUTHORIZER = Symbol('Authorizer');

@@ -1,4 +1,4 @@
-import { ApiError, formatGroupResource, goQuote } from '#machinery';
+import { ApiError, formatGroupResource, genericServerResponse, goQuote } from '#machinery';
 import { type Attributes } from './attributes';
 
 /** `responsewriters.Forbidden`: 403 with upstream's text. */
@@ -8,22 +8,10 @@ export function forbiddenBy(attributes: Attributes, reason: string): ApiError {
   const subject = isResourceRequest
     ? `${formatGroupResource({ group, resource })}${name === '' ? '' : ` ${goQuote(name)}`} is forbidden`
     : 'forbidden';
-  return new ApiError({
-    kind: 'Status',
-    apiVersion: 'v1',
-    metadata: {},
-    status: 'Failure',
-    message: `${subject}: ${text}`,
-    reason: 'Forbidden',
-    details: isResourceRequest
-      ? {
-          ...(name === '' ? {} : { name }),
-          ...(group === '' ? {} : { group }),
-          kind: resource,
-        }
-      : {},
-    code: 403,
-  });
+  const details = isResourceRequest
+    ? { ...(name === '' ? {} : { name }), ...(group === '' ? {} : { group }), kind: resource }
+    : {};
+  return new ApiError({ ...genericServerResponse(403).status, message: `${subject}: ${text}`, details });
 }
 
 function forbiddenMessage(attributes: Attributes): string {

@@ -13,7 +13,7 @@ import { type DeepReadonly, getOrCreate, goQuote } from '#machinery';
 import { type ResourceCache } from '../../core/cache/resource-cache';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { type Attributes, type Authorizer, type Verdict } from './attributes';
-import { type Rule, ruleAllows } from './rules';
+import { allPermissions, type Rule, ruleAllows } from './rules';
 
 type Binding = DeepReadonly<RoleBinding | ClusterRoleBinding>;
 
@@ -67,12 +67,7 @@ export class RbacAuthorizer implements Authorizer {
 
   /** Every rule that applies to a user, cluster-wide and in a namespace ('' for none). */
   rulesFor(user: UserInfo, namespace: string): Rule[] {
-    if (user.groups.includes('system:masters')) {
-      return [
-        { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
-        { verbs: ['*'], nonResourceURLs: ['*'] },
-      ];
-    }
+    if (user.groups.includes('system:masters')) return [...allPermissions];
     return [...this.grants(user, namespace)].flatMap(({ rules }) => [...rules]);
   }
 

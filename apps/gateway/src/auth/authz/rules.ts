@@ -4,6 +4,11 @@ import { type Attributes } from './attributes';
 
 export type Rule = DeepReadonly<PolicyRule>;
 
+export const allPermissions: readonly Rule[] = [
+  { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
+  { verbs: ['*'], nonResourceURLs: ['*'] },
+];
+
 /** `rbac.RuleAllows`. */
 export function ruleAllows(rule: Rule, attributes: Attributes): boolean {
   if (!attributes.isResourceRequest) {

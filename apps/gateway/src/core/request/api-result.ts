@@ -83,11 +83,11 @@ export interface StreamResult extends Warned {
   readonly endsOnStop?: boolean;
 }
 
-export function textResult(status: number, text: string, contentType = 'text/plain; charset=utf-8'): RawResult {
+export function textResult(status: number, text: string): RawResult {
   return {
     type: 'raw',
     status,
-    headers: { 'content-type': contentType, 'x-content-type-options': 'nosniff' },
+    headers: { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' },
     body: Buffer.from(text),
   };
 }

@@ -20,7 +20,7 @@ export interface WriteContext {
   readonly audit?: RequestAudit;
   /** Tells whether the request is large, or has timed out. Absent for the gateway's own writes. */
   readonly request?: Pick<ApiRequest, 'body' | 'hasTimedOut'>;
-  warn(message: string): void;
+  readonly warn: (message: string) => void;
 }
 
 /** The user of the gateway's own requests. */

@@ -5,6 +5,7 @@ import {
   copyJson,
   decodeValue,
   type DeepReadonly,
+  getOrCreate,
   type JsonValue,
   type KubernetesObject,
   type StructSchema,
@@ -63,13 +64,11 @@ export class VersionConversion {
 
   /** The schema of a version, also of one that is not served. Objects of versions that were removed are not restricted. */
   schemaOf(apiVersion: string): VersionSchema {
-    let found = this.schemas.get(apiVersion);
-    if (found === undefined) {
+    return getOrCreate(this.schemas, apiVersion, () => {
       const { group, names, versions } = this.crd.spec;
       const own = versions.find(({ name }) => `${group}/${name}` === apiVersion)?.schema?.openAPIV3Schema;
-      this.schemas.set(apiVersion, (found = { own, typed: typedSchema(own, names.kind) }));
-    }
-    return found;
+      return { own, typed: typedSchema(own, names.kind) };
+    });
   }
 
   /** Sets the defaults of the object's own version, and removes unknown fields. */

@@ -1,5 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { ApiError } from '#machinery';
+import { ApiError, timeout } from '#machinery';
 import { type KeyValueStore } from '#store';
 import { CacheFeed } from '../../core/cache/cache-feed';
 import { STORE } from '../../core/tokens';
@@ -45,18 +45,7 @@ export class Freshness {
     if (revision <= this.feed.revision) return;
     if (await this.feed.waitFor(revision, cacheWaitMs)) return;
     const message = `Too large resource version: ${revision}, current: ${this.feed.revision}`;
-    throw new ApiError({
-      kind: 'Status',
-      apiVersion: 'v1',
-      metadata: {},
-      status: 'Failure',
-      message: `Timeout: ${message}`,
-      reason: 'Timeout',
-      details: {
-        causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }],
-        retryAfterSeconds: 1,
-      },
-      code: 504,
-    });
+    const causes = [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }];
+    throw new ApiError({ ...timeout(message).status, details: { causes, retryAfterSeconds: 1 } });
   }
 }

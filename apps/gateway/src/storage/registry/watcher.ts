@@ -2,6 +2,7 @@ import {
   ApiError,
   type Clock,
   type DeepReadonly,
+  expired,
   type KubernetesObject,
   type Status,
   type Timer,
@@ -92,7 +93,7 @@ export class Watcher implements CacheSubscriber, BacklogOwner {
   terminate(): void {
     this.plan.onTooSlow();
     // The initial state is not in the order of revisions, so the client has to start over.
-    if (this.phase === 'initial state') this.fail(expiredStatus('the client read the initial state too slowly'));
+    if (this.phase === 'initial state') this.fail(expired('the client read the initial state too slowly').status);
     else this.end();
   }
 
@@ -129,7 +130,7 @@ export class Watcher implements CacheSubscriber, BacklogOwner {
     const { cache } = resource;
     this.position = withInitialState ? this.revision() : after;
     if (this.position < cache.oldestRevision) {
-      return this.fail(expiredStatus(`too old resource version: ${this.position} (${cache.oldestRevision})`));
+      return this.fail(expired(`too old resource version: ${this.position} (${cache.oldestRevision})`).status);
     }
     this.unsubscribe = cache.subscribe(this);
     this.enqueue(cache.eventsAfter(this.position) ?? []);
@@ -283,18 +284,6 @@ export class Watcher implements CacheSubscriber, BacklogOwner {
 
 function statusOf(error: unknown): Status {
   return (error instanceof ApiError ? error : internalError(String(error))).status;
-}
-
-function expiredStatus(message: string): Status {
-  return new ApiError({
-    kind: 'Status',
-    apiVersion: 'v1',
-    metadata: {},
-    status: 'Failure',
-    message,
-    reason: 'Expired',
-    code: 410,
-  }).status;
 }
 
 /** A bookmark has only kind, apiVersion and resourceVersion, besides fields that Go always encodes. */

@@ -1,5 +1,5 @@
 import { type UserInfo } from '#kinds';
-import { type Authorizer } from '../../../auth/authz/attributes';
+import { type Authorizer, resourceAttributes } from '../../../auth/authz/attributes';
 
 /**
  * Whether a user may `approve` or `sign` for a signer. Rights may name the signer or its whole domain
@@ -12,18 +12,7 @@ export function isAuthorizedForSigner(
   signerName: string,
 ): boolean {
   const domain = signerName.split('/')[0] ?? '';
-  return [signerName, `${domain}/*`].some(
-    (name) =>
-      authorizer.authorize({
-        user,
-        verb,
-        isResourceRequest: true,
-        group: 'certificates.k8s.io',
-        resource: 'signers',
-        subresource: '',
-        namespace: '',
-        name,
-        path: '',
-      }).allowed,
-  );
+  const request = { verb, group: 'certificates.k8s.io', resource: 'signers' };
+  const isAllowed = (name: string) => authorizer.authorize(resourceAttributes(user, { ...request, name })).allowed;
+  return isAllowed(signerName) || isAllowed(`${domain}/*`);
 }

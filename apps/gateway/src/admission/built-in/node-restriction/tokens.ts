@@ -6,7 +6,7 @@ import {
   type Pod,
 } from '#api';
 import { type DeepReadonly, goQuote, notFound } from '#machinery';
-import { type Authorizer } from '../../../auth/authz/attributes';
+import { type Authorizer, resourceAttributes } from '../../../auth/authz/attributes';
 import { type AdmissionRequest, refusal } from '../../admission';
 
 export interface TokenLookup {
@@ -69,15 +69,6 @@ function usesAudience(pod: DeepReadonly<Pod>, audience: string, lookup: TokenLoo
 
 /** RBAC can allow audiences that no pod names, for credential providers. */
 function mayRequest({ user, namespace, name }: AdmissionRequest, audience: string, lookup: TokenLookup): boolean {
-  return lookup.authorizer.authorize({
-    user,
-    verb: 'request-serviceaccounts-token-audience',
-    isResourceRequest: true,
-    group: '',
-    resource: audience,
-    subresource: '',
-    namespace,
-    name,
-    path: '',
-  }).allowed;
+  const request = { verb: 'request-serviceaccounts-token-audience', group: '', resource: audience, namespace, name };
+  return lookup.authorizer.authorize(resourceAttributes(user, request)).allowed;
 }
