@@ -1,6 +1,5 @@
-import { type InformerFactory } from '#controller';
-import { Clock } from '#machinery';
-import { Logger, Registry, type RunningComponent } from '#telemetry';
+import { type ControllerDependencies } from '#controller';
+import { type RunningComponent } from '#telemetry';
 import { type UpstreamAddress } from './upstream';
 
 export interface DnsConfig {
@@ -18,13 +17,7 @@ export interface DnsConfig {
   readonly resolvConf?: string;
 }
 
-export interface DnsDependencies {
-  readonly informers: InformerFactory;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
-  readonly metrics: Registry;
-}
+export type DnsDependencies = Pick<ControllerDependencies, 'informers' | 'clock' | 'random' | 'logger' | 'metrics'>;
 
 export interface RunningDns extends RunningComponent {
   /** The addresses it listens on, with the actual ports. */

@@ -1,14 +1,13 @@
 import { type Bus } from '#bus';
 import { type ObjectClient } from '#client';
-import { type EventRecorder, type InformerFactory } from '#controller';
+import { type ControllerDependencies, type InformerFactory } from '#controller';
 import { type ImageLogins } from '#images';
-import { type Clock } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
-import { type Logger, type Registry } from '#telemetry';
 import { type PodObject } from './pod-model/pod-containers';
 
 /** What the process provides to a node agent. */
-export interface NodeAgentDependencies extends NetworkHooks {
+export interface NodeAgentDependencies
+  extends NetworkHooks, Pick<ControllerDependencies, 'clock' | 'random' | 'logger' | 'metrics' | 'recorder'> {
   /** Authenticated as the node, `system:node:<name>`. */
   readonly client: ObjectClient;
   /** May be shared by all agents of a process: pods are watched with a field selector for this node. */
@@ -19,12 +18,6 @@ export interface NodeAgentDependencies extends NetworkHooks {
   readonly imageLogins?: ImageLogins;
   /** Receives the usage reports of the node, and the logs of its containers if there is a log service. */
   readonly bus: Pick<Bus, 'publish' | 'subscribe' | 'request'>;
-  readonly clock: Clock;
-  /** 0 ≤ x < 1. */
-  readonly random: () => number;
-  readonly logger: Logger;
-  readonly metrics: Registry;
-  recorder(component: string): EventRecorder;
 }
 
 /** How the service proxy and the network policies of the host learn about the pods of a node. */

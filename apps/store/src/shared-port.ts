@@ -1,18 +1,11 @@
 import { once } from 'node:events';
 import net from 'node:net';
 import tls from 'node:tls';
-import { type RenewedKeyPair } from '#pki';
+import { type StoreServerConfig } from './config';
 
 export interface SharedPortOptions {
   /** PEM texts; undefined: no TLS. */
-  readonly tls?: {
-    readonly certificatePem: string;
-    readonly keyPem: string;
-    readonly onRenewed?: RenewedKeyPair['onRenewed'];
-    readonly clientCaPem?: string;
-    /** Accepted common names of client certificates; undefined: any that the CA signed. */
-    readonly allowedNames?: readonly string[];
-  };
+  readonly tls?: StoreServerConfig['tls'];
   /** Takes ownership of the socket. */
   onHttp2(socket: net.Socket): void;
   onHttp1(socket: net.Socket): void;

@@ -31,7 +31,10 @@ export async function withdrawVolume(
   attachment: AttachmentView,
   isReleased: (node: NodeView) => boolean,
 ): Promise<boolean> {
-  const node = await findNode(client, attachment.spec.nodeName);
+  const node = await ignoring(
+    client.get(resources.nodes, { namespace: '', name: attachment.spec.nodeName }),
+    'NotFound',
+  );
   if (node === undefined) return true;
   if (!isReleased(node)) return false;
   const attached = node.status?.volumesAttached ?? [];
@@ -43,8 +46,4 @@ export async function withdrawVolume(
     { subresource: 'status' },
   );
   return true;
-}
-
-async function findNode(client: ObjectClient, name: string): Promise<NodeView | undefined> {
-  return ignoring(client.get(resources.nodes, { namespace: '', name }), 'NotFound');
 }

@@ -30,8 +30,9 @@ import {
   isConditionTrue,
 } from '#machinery';
 import { isPodTerminal } from '#pods';
-import { attachmentName, claimNameOf, isAttachmentOf, uniqueVolumeName } from '#volumes';
+import { attachmentName, isAttachmentOf, uniqueVolumeName } from '#volumes';
 import { announceVolume, withdrawVolume } from './attached-volumes';
+import { claimKeys } from './replicated/volume-cache';
 import { type VolumeView } from './volume-binder';
 
 type PodView = Stored<Pod>;
@@ -237,13 +238,6 @@ function isOurs({ metadata }: AttachmentView): boolean {
 
 function csiNames(volumes: readonly (VolumeView | undefined)[]): string[] {
   return volumes.flatMap((volume) => (volume?.spec?.csi === undefined ? [] : [volume.metadata?.name ?? '']));
-}
-
-function claimKeys(pod: PodView): string[] {
-  return (pod.spec?.volumes ?? []).flatMap((volume) => {
-    const name = claimNameOf(pod, volume);
-    return name === undefined ? [] : [formatKey(pod.metadata.namespace ?? '', name)];
-  });
 }
 
 function usesVolumes(pod: PodView): boolean {

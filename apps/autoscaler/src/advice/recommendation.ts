@@ -1,3 +1,4 @@
+import { type ResourceList } from '#client/recommendations';
 import { formatTime, formatQuantity, quantityOf } from '#machinery';
 import { type Amounts, recommendedRequests } from './recommended-requests';
 import { type WorkloadHistory } from './usage-history';
@@ -6,11 +7,6 @@ import { type Workload } from '#pods';
 export const group = 'advice.nestor.dev';
 export const version = 'v1alpha1';
 export const apiVersion = `${group}/${version}`;
-
-interface ResourceList {
-  readonly cpu?: string;
-  readonly memory?: string;
-}
 
 /** The fields have the names that a VerticalPodAutoscaler has in its status. */
 export interface ContainerRecommendation {

@@ -1,4 +1,4 @@
-import { ApiError, formatQuantity, quantityOf } from '#machinery';
+import { ApiError, formatQuantity, genericServerResponse, quantityOf } from '#machinery';
 
 /** Upstream's quantities of thousandths have 64 bits. */
 const maximum = 2 ** 63;
@@ -12,13 +12,6 @@ export function metricQuantity(value: number): string {
 /** Without `details`, since clients replace the messages of errors that have some, but name no object. */
 export function metricNotFound(metric: string, place: string): ApiError {
   const message = `the server could not find the metric ${metric} for ${place}`;
-  return new ApiError({
-    kind: 'Status',
-    apiVersion: 'v1',
-    metadata: {},
-    status: 'Failure',
-    message,
-    reason: 'NotFound',
-    code: 404,
-  });
+  const { details: _, ...status } = genericServerResponse(404).status;
+  return new ApiError({ ...status, message });
 }

@@ -1,4 +1,4 @@
-import { compareText, type DeepReadonly, type KubernetesObject } from '#machinery';
+import { compareText, type DeepReadonly, type KubernetesObject, type ObjectKey } from '#machinery';
 import { type PropagationPolicy } from '../api/types';
 import { precision, selectionPrecision } from './matching';
 import { isReserved } from './reserved';
@@ -6,10 +6,7 @@ import { isReserved } from './reserved';
 type Policy = DeepReadonly<PropagationPolicy>;
 
 /** The policy that placed an object before. Cluster-scoped ones have the namespace ''. */
-export interface Claim {
-  readonly namespace: string;
-  readonly name: string;
-}
+export type Claim = ObjectKey;
 
 /**
  * The policy that places an object: one of its namespace before a cluster-wide one, then the highest priority, the most precise selector, and

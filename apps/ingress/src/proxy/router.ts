@@ -1,5 +1,4 @@
-import { appendTo } from '#machinery';
-import { asBytes } from '../table/field-values';
+import { appendTo, utf8HeaderValue } from '#machinery';
 import { type VirtualHost } from '../table/routing-table';
 import { CompiledRoute } from './compiled-route';
 import { type Request } from './exchange';
@@ -33,7 +32,7 @@ class HostRouter {
       const { type, value } = route.path;
       const compiled = new CompiledRoute(route);
       // Decoded paths of requests have a character for each byte.
-      const bytes = asBytes(value);
+      const bytes = utf8HeaderValue(value);
       if (type === 'expression') this.expressions.push(compiled);
       else if (type === 'exact') appendTo(this.exact, bytes, compiled);
       else if (type === 'start') this.starts.push([bytes, compiled]);

@@ -1,16 +1,9 @@
 import { joinHostPort } from '#machinery';
 import { type BackendProtocol, type Endpoint, type Limits } from '../table/routing-table';
-import { type BodyTarget, type Fields, type Tunnel } from './exchange';
+import { type BodyTarget, type Fields, type Request, type Tunnel } from './exchange';
 
 /** A request to a backend. */
-export interface UpstreamRequest {
-  readonly method: string;
-  readonly target: string;
-  readonly authority: string;
-  readonly fields: Fields;
-  /** Bytes of the body; undefined if unknown. */
-  readonly bodyLength: number | undefined;
-  readonly upgrade?: string;
+export interface UpstreamRequest extends Omit<Request, 'origin' | 'isAuthRequest'> {
   readonly limits: Limits;
 }
 

@@ -1,6 +1,5 @@
 import { type HTTPIngressPath, type Ingress } from '#api';
-import { type DeepReadonly, keyOf } from '#machinery';
-import { asBytes } from '../table/field-values';
+import { type DeepReadonly, keyOf, utf8HeaderValue } from '#machinery';
 import { type FieldChanges, type PathMatch, type Route, type WeightedBackend } from '../table/routing-table';
 import { nginxPrefix } from './annotations/catalog';
 import { type IngressSettings } from './annotations/settings';
@@ -28,7 +27,7 @@ export function ingressRoute(
     ingress_name: name,
     service_name: service?.name ?? '',
     service_port: String(service?.port?.number ?? service?.port?.name ?? ''),
-    location_path: asBytes(path.value).replace(/[\0- \x7f]/g, ''),
+    location_path: utf8HeaderValue(path.value).replace(/[\0- \x7f]/g, ''),
   };
   const hasVariables =
     settings.route.externalAuth !== undefined || nginxValues(ingress).some((one) => one.includes('$'));

@@ -9,8 +9,3 @@ export function fieldError(name: string, value: string): string | undefined {
   // oxlint-disable-next-line no-control-regex -- finding control characters is the purpose
   return /[\0-\x08\n-\x1f\x7f]/.test(value) ? `the value of the header ${name} has a control character` : undefined;
 }
-
-/** Text as the data plane handles it: one character for each byte of UTF-8. */
-export function asBytes(text: string): string {
-  return Buffer.from(text).toString('latin1');
-}

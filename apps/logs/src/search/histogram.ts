@@ -1,18 +1,12 @@
 import { type Clock } from '#machinery';
 import { indexCondition, lineFilter } from '../query/line-filter';
-import { type Query } from '../query/parse-query';
 import { type Level } from '../lines/level';
 import { decodeHead } from '../storage/block';
 import { type BlockReader, type Candidate, linesOf, type StoredBlock } from '../storage/block-reader';
+import { type Search } from './search';
 
-export interface HistogramSearch {
-  readonly query: Query;
-  /** Ids of containers in the table `source`. Undefined selects all containers. */
-  readonly sources?: readonly number[];
-  /** Microseconds since the epoch. */
-  readonly since?: number;
+export interface HistogramSearch extends Pick<Search, 'query' | 'sources' | 'since' | 'below'> {
   readonly until: number;
-  readonly below: number;
   readonly buckets: number;
 }
 

@@ -1,18 +1,19 @@
 import { type Clock } from '#machinery';
 import { indexCondition, lineFilter } from '../query/line-filter';
 import { type Query } from '../query/parse-query';
-import { type BlockReader, linesOf, type StoredBlock, type StoredLine } from '../storage/block-reader';
+import {
+  type BlockReader,
+  type BlockSelection,
+  linesOf,
+  type StoredBlock,
+  type StoredLine,
+} from '../storage/block-reader';
 
 /** The order of lines is by time, then by number. */
 export type Place = Pick<StoredLine, 'time' | 'number'>;
 
-export interface Search {
+export interface Search extends Pick<BlockSelection, 'sources' | 'since' | 'until'> {
   readonly query: Query;
-  /** Ids of containers in the table `source`. Undefined selects all containers. */
-  readonly sources?: readonly number[];
-  /** Microseconds since the epoch. */
-  readonly since?: number;
-  readonly until?: number;
   /** Only lines with lower numbers, so that lines that are stored meanwhile do not appear. */
   readonly below: number;
   readonly limit: number;

@@ -1,6 +1,6 @@
 import { type DataSource } from 'typeorm';
 import { type Level } from '../lines/level';
-import { type Stream } from '../lines/log-line';
+import { type LogLine } from '../lines/log-line';
 import { type Block, decodeContent, decodeHead } from './block';
 
 export interface StoredBlock extends Pick<Block, 'start' | 'head' | 'content'> {
@@ -8,15 +8,11 @@ export interface StoredBlock extends Pick<Block, 'start' | 'head' | 'content'> {
   readonly first: number;
 }
 
-export interface StoredLine {
-  /** Microseconds since the epoch. */
-  readonly time: number;
+export interface StoredLine extends LogLine {
   /** Lines are numbered in the order in which they were stored. */
   readonly number: number;
   readonly source: number;
-  readonly stream: Stream;
   readonly level: Level;
-  readonly text: string;
 }
 
 /** What blocks must have to be read. */

@@ -1,10 +1,11 @@
 import {
+  type AuthenticationTokenRequest,
   type DownwardAPIVolumeFile,
   type KeyToPath,
+  resources,
   type ServiceAccountTokenProjection,
   type VolumeProjection,
 } from '#api';
-import { resources, type AuthenticationTokenRequest } from '#api';
 import { type DeepReadonly } from '#machinery';
 import { fieldValue, resourceValue } from '../pod-model/downward';
 import { findContainer } from '../pod-model/pod-containers';

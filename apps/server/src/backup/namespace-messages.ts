@@ -1,4 +1,4 @@
-import { terminalText } from '#machinery';
+import { getOrCreate, terminalText } from '#machinery';
 
 const MAX_MESSAGES = 5;
 const MAX_LENGTH = 600;
@@ -8,8 +8,7 @@ export class NamespaceMessages {
   private readonly byNamespace = new Map<string, string[]>();
 
   add(namespace: string, message: string): void {
-    const messages = this.byNamespace.get(namespace) ?? [];
-    this.byNamespace.set(namespace, messages);
+    const messages = getOrCreate(this.byNamespace, namespace, () => []);
     if (messages.length < MAX_MESSAGES) messages.push(terminalText(message).slice(0, MAX_LENGTH));
     else messages[MAX_MESSAGES] = 'further messages are left out';
   }

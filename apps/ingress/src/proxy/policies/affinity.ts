@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type Clock, getOrCreate } from '#machinery';
-import { asBytes } from '../../table/field-values';
+import { type Clock, getOrCreate, utf8HeaderValue } from '#machinery';
 import { type CookieAffinity, type Endpoint, type WeightedBackend } from '../../table/routing-table';
 import { cookieOf, schemeOf } from '../exchange';
 import { percentEncode } from '../request-path';
@@ -49,7 +48,8 @@ function cookieParts({ request }: RoutedRequest, { name }: CookieAffinity): read
 
 function attributesOf({ route, request }: RoutedRequest, affinity: CookieAffinity, clock: Clock): string {
   const { path, domain, sameSite, isSecure, expiresSeconds, maxAgeSeconds } = affinity;
-  const routePath = route.path.type === 'expression' ? '/' : percentEncode(asBytes(route.path.value), /[^!-:<-~]/g);
+  const routePath =
+    route.path.type === 'expression' ? '/' : percentEncode(utf8HeaderValue(route.path.value), /[^!-:<-~]/g);
   return [
     expiresSeconds === undefined ? [] : `Expires=${new Date(clock.now() + expiresSeconds * 1000).toUTCString()}`,
     maxAgeSeconds === undefined ? [] : `Max-Age=${maxAgeSeconds}`,

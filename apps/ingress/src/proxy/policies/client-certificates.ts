@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
-import { asBytes } from '../../table/field-values';
+import { utf8HeaderValue } from '#machinery';
 import { type ClientCa, type ClientCertificateRule } from '../../table/routing-table';
 import { type LocalResponse, misdirected } from '../local-response';
 import { type ClientVerification, type Fields } from '../exchange';
@@ -64,8 +64,8 @@ export function withCertificateFields(given: Fields, routed: RoutedRequest): Fie
   if (certificate === undefined) return [...fields, 'ssl-client-verify', 'NONE'];
   const error = errorOf(certificate, rule);
   fields.push('ssl-client-verify', error === undefined ? 'SUCCESS' : `FAILED:${error}`);
-  fields.push('ssl-client-subject-dn', asBytes(certificate.subject));
-  fields.push('ssl-client-issuer-dn', asBytes(certificate.issuer));
+  fields.push('ssl-client-subject-dn', utf8HeaderValue(certificate.subject));
+  fields.push('ssl-client-issuer-dn', utf8HeaderValue(certificate.issuer));
   if (rule.forwardsCertificate) fields.push('ssl-client-cert', encodeURIComponent(certificate.pem));
   return fields;
 }

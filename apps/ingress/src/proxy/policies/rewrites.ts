@@ -1,4 +1,4 @@
-import { asBytes } from '../../table/field-values';
+import { utf8HeaderValue } from '#machinery';
 import { type PathRewrite } from '../../table/routing-table';
 import { asTarget, percentEncode } from '../request-path';
 import { type RoutedRequest } from '../routed-request';
@@ -21,11 +21,11 @@ export function rewrittenUrl(rewrite: PathRewrite, routed: RoutedRequest): strin
 function newPath({ type, value }: PathRewrite, routed: RoutedRequest): string {
   if (type === 'groups') return asTarget(routed.expand(value));
   if (type === 'full') return encodeTemplate(value);
-  const rest = routed.path.slice(asBytes(routed.route.path.value).replace(/\/+$/, '').length);
+  const rest = routed.path.slice(utf8HeaderValue(routed.route.path.value).replace(/\/+$/, '').length);
   return encodeTemplate(value.replace(/\/+$/, '')) + percentEncode(rest);
 }
 
 /** May have a query. */
 function encodeTemplate(text: string): string {
-  return percentEncode(asBytes(text), /[^\w\-.~!$&'()*+,;=:@/?]/g);
+  return percentEncode(utf8HeaderValue(text), /[^\w\-.~!$&'()*+,;=:@/?]/g);
 }

@@ -1,6 +1,5 @@
 import { type Secret } from '#api';
-import { type DeepReadonly } from '#machinery';
-import { asBytes } from '../../table/field-values';
+import { type DeepReadonly, utf8HeaderValue } from '#machinery';
 import { type BasicAuth, type Cors, type RateLimits, type Route } from '../../table/routing-table';
 import { type AnnotationContext } from './context';
 import { readExternalAuth } from './external-auth';
@@ -41,7 +40,7 @@ function readBasicAuth(reader: AnnotationReader, { objects }: AnnotationContext)
   if (secret === undefined) return undefined;
   const users = usersOf(secret, isMap);
   if (users === undefined) return reader.invalid('auth-secret', `Secret "${secret.metadata?.name}" has no key auth`);
-  return { realm: asBytes(realm), users };
+  return { realm: utf8HeaderValue(realm), users };
 }
 
 function usersOf({ data = {} }: DeepReadonly<Secret>, isMap: boolean): BasicAuth['users'] | undefined {

@@ -1,4 +1,5 @@
-import { asBytes, fieldError } from '../../table/field-values';
+import { utf8HeaderValue } from '#machinery';
+import { fieldError } from '../../table/field-values';
 import { type FieldChanges } from '../../table/routing-table';
 import { unknownVariable } from '../../table/variables';
 import { type ClusterObjects } from '../cluster-objects';
@@ -84,7 +85,7 @@ export class HeaderChanges {
     const value = text.trim();
     const unknown = unknownVariable(value);
     const error = unknown === undefined ? fieldError(name, value) : `the variable $${unknown} is not supported`;
-    return error === undefined ? [name.toLowerCase(), asBytes(value)] : this.reader.invalid(annotation, error);
+    return error === undefined ? [name.toLowerCase(), utf8HeaderValue(value)] : this.reader.invalid(annotation, error);
   }
 }
 

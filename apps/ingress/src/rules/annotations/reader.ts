@@ -1,8 +1,7 @@
 import { type Ingress } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, utf8HeaderValue } from '#machinery';
 import { isNetwork } from '../../table/networks';
 import { expressionError } from '../../table/expression';
-import { asBytes } from '../../table/field-values';
 import { unknownVariable } from '../../table/variables';
 import { type Problem } from '../cluster-objects';
 import { nginxPrefix, supportOf } from './catalog';
@@ -78,7 +77,9 @@ export class AnnotationReader {
     const value = this.matching(name, valid, kind);
     if (value === undefined) return undefined;
     const unknown = unknownVariable(value);
-    return unknown === undefined ? asBytes(value) : this.invalid(name, `the variable $${unknown} is not supported`);
+    return unknown === undefined
+      ? utf8HeaderValue(value)
+      : this.invalid(name, `the variable $${unknown} is not supported`);
   }
 
   networks(name: string): readonly string[] | undefined {

@@ -1,4 +1,5 @@
-import { asBytes, fieldError } from '../../table/field-values';
+import { utf8HeaderValue } from '#machinery';
+import { fieldError } from '../../table/field-values';
 import {
   type Changes,
   type Cors,
@@ -7,7 +8,7 @@ import {
   type PathRewrite,
   type Redirect,
 } from '../../table/routing-table';
-import { type BackendReference, type NamedValue, type RouteFilter } from './types';
+import { type BackendReference, type NamedValue, type PathModifier, type RouteFilter } from './types';
 
 /** The name of the backend that a route refers to, or undefined if it cannot be resolved. */
 export type ResolveBackend = (reference: BackendReference) => string | undefined;
@@ -49,7 +50,7 @@ function fieldChanges({
     values.map(({ name, value }) => {
       const error = fieldError(name, value);
       if (error !== undefined) throw new Error(error);
-      return [name.toLowerCase(), asBytes(value)] as const;
+      return [name.toLowerCase(), utf8HeaderValue(value)] as const;
     });
   return { set: pairs(set), add: pairs(add), remove: remove.map((name) => name.toLowerCase()) };
 }
@@ -70,15 +71,7 @@ function redirectOf({
   };
 }
 
-function pathRewrite({
-  type,
-  replaceFullPath,
-  replacePrefixMatch,
-}: {
-  type: string;
-  replaceFullPath?: string;
-  replacePrefixMatch?: string;
-}): PathRewrite {
+function pathRewrite({ type, replaceFullPath, replacePrefixMatch }: PathModifier): PathRewrite {
   if (type === 'ReplaceFullPath') return { type: 'full', value: replaceFullPath ?? '/' };
   if (type === 'ReplacePrefixMatch') return { type: 'prefix', value: replacePrefixMatch ?? '/' };
   throw new Error(`path modifiers of the type ${type} are not supported`);

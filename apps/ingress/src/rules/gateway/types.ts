@@ -101,7 +101,7 @@ interface HeaderModifier {
   readonly remove?: readonly string[];
 }
 
-interface PathModifier {
+export interface PathModifier {
   readonly type: string;
   readonly replaceFullPath?: string;
   readonly replacePrefixMatch?: string;

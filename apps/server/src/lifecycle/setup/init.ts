@@ -20,6 +20,7 @@ import { withServerPorts } from '../../machine/port-checks';
 import { checkServerSettings, checkSupportedKeys } from '../../settings/check-settings';
 import { checkNewVirtualAddress } from '../../virtual-address/address-checks';
 import { checkPool } from '../../volumes/pool/pool-files';
+import { type ServerJoinOptions } from './join';
 import { joinCommand } from './join-command';
 import { LocalClusterAdoption } from './adoption';
 import { launchServer, resumeServer, type Setup } from './launch';
@@ -32,12 +33,7 @@ import {
   checkNetworks,
 } from './machine-checks';
 
-type InitOptions = ConfigFlags & {
-  readonly dataDir: string;
-  readonly address?: string;
-  readonly nodeName?: string;
-  readonly foreground: boolean;
-};
+type InitOptions = ConfigFlags & Omit<ServerJoinOptions, 'runtime'>;
 
 /** Makes this machine the first server of a new cluster, or of the cluster of `nestor up` in the data directory. */
 export async function initServer(dialog: Dialog, options: InitOptions): Promise<void> {

@@ -12,9 +12,8 @@ import {
   unitRoot,
   version,
 } from '#cluster';
-import { delay, errorMessage, formatTime, systemClock, UserError } from '#machinery';
+import { delay, formatTime, systemClock, UserError } from '#machinery';
 import { holdHostMutex } from '#process';
-import { runProgram } from '#host';
 import { type Dialog, withInterruption } from '#terminal';
 import { killComponents } from '../../machine/kill-components';
 import { type LocalServer, readLocalServer } from '../../machine/local-server';
@@ -24,7 +23,7 @@ import { dryRunNote } from '../dialog';
 import { serveInForeground, waitUntilReady } from './launch';
 import { checkedAddress, checkMachine } from './machine-checks';
 import { stopServer, withSetupLock } from './removal';
-import { installUnit, unitName } from './systemd';
+import { installUnit, systemctl, unitName } from './systemd';
 
 export interface MaintenanceOptions {
   readonly dataDir: string;
@@ -78,7 +77,7 @@ export async function maintainServer(
     const isRunning = (await holderOf(directory)) !== undefined;
     if (foreground && !isRunning) return serveInForeground(dialog, directory, signal, finish);
     // Installing the unit again would replace its environment with this shell's.
-    if (!isRunning) await (unitRoot() === directory.root ? controlUnit('start') : installUnit(directory));
+    if (!isRunning) await (unitRoot() === directory.root ? systemctl('start', unitName) : installUnit(directory));
     if (!awaitsOthers) await waitUntilReady(dialog, directory, foreground, signal).then(finish);
   });
 }
@@ -100,7 +99,7 @@ export async function whileStopped(
     killComponents(holder.pid, overdueMs > SUPERVISOR_EXIT_MS);
   }, POLL_MS);
   try {
-    if (unitRoot() === directory.root) await controlUnit('stop');
+    if (unitRoot() === directory.root) await systemctl('stop', unitName);
     await stopServer(directory);
   } finally {
     clearInterval(killing);
@@ -148,10 +147,4 @@ async function waitForStoreExit({ store }: ServerDirectory): Promise<void> {
     await delay(systemClock, POLL_MS);
   }
   throw new UserError(`another process uses the store in ${store}; end it, and repeat the command`);
-}
-
-async function controlUnit(action: 'start' | 'stop'): Promise<void> {
-  await runProgram('systemctl', [action, unitName]).catch((error: unknown) => {
-    throw new UserError(errorMessage(error), { cause: error });
-  });
 }

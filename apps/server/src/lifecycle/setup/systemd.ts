@@ -127,7 +127,7 @@ export async function journalTail(): Promise<string> {
   );
 }
 
-async function systemctl(...args: string[]): Promise<void> {
+export async function systemctl(...args: string[]): Promise<void> {
   await runProgram('systemctl', args).catch((error: unknown) => {
     throw new UserError(errorMessage(error), { cause: error });
   });
