@@ -1,5 +1,6 @@
 import { type Pod, type Service } from '#api';
 import { type DeepReadonly, findCondition } from '#machinery';
+import { annotations as annotationNames } from './well-known';
 
 interface LastTriggers {
   service: string;
@@ -34,4 +35,13 @@ export class TriggerTimes {
   forget(key: string): void {
     this.byKey.delete(key);
   }
+}
+
+export function withTriggerTime(
+  before: DeepReadonly<Record<string, string>>,
+  time: string | undefined,
+): Record<string, string> {
+  const annotations = { ...before };
+  delete annotations[annotationNames.triggerTime];
+  return time === undefined ? annotations : { ...annotations, [annotationNames.triggerTime]: time };
 }

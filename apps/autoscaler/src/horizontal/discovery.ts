@@ -1,19 +1,9 @@
-import { type APIResource, groupVersionPath } from '#api';
+import { type APIResource, groupVersionPath, type ResourceDefinition } from '#api';
 import { type ObjectClient } from '#client';
 import { type Clock, type GroupKind, type GroupResource, goQuote, hasReason, ignoring } from '#machinery';
 
 /** Where objects of a kind are served. */
-export interface ServedKind {
-  /** '' for the core group. */
-  readonly group: string;
-  readonly version: string;
-  /** `deployments` */
-  readonly plural: string;
-  /** `deployment` */
-  readonly singular: string;
-  /** `Deployment` */
-  readonly kind: string;
-}
+export type ServedKind = Pick<ResourceDefinition, 'group' | 'version' | 'plural' | 'singular' | 'kind'>;
 
 interface GroupDocument {
   readonly versions: readonly { readonly version: string }[];

@@ -1,9 +1,8 @@
 import { availableParallelism } from 'node:os';
 import { type Clock, type Timer } from '#machinery';
-import { type Logger } from '#telemetry';
 import { type ConfigurationOptions } from './configuration';
 import { Generation } from './generation';
-import { SocketHolder } from './socket-holder';
+import { SocketHolder, type SocketHolderOptions } from './socket-holder';
 import { type Plan } from './plan';
 
 /** Worker processes of an nginx. Each needs memory for the whole configuration. */
@@ -12,15 +11,11 @@ const maximumWorkers = 4;
 const maximumLeaving = 3;
 const retryMs = 1_000;
 
-export interface GenerationsOptions {
+export interface GenerationsOptions extends Pick<SocketHolderOptions, 'user' | 'sockets' | 'logger'> {
   /** An existing directory that belongs to `user`. */
   readonly directory: string;
-  readonly user: { readonly uid: number; readonly gid: number } | undefined;
-  /** Descriptors of listening sockets. */
-  readonly sockets: readonly number[];
   readonly configuration: Omit<ConfigurationOptions, 'generation' | 'workers'>;
   readonly clock: Clock;
-  readonly logger: Logger;
   /** Time between a change and the start of an nginx that knows it. A change that cannot be handed over does not wait. */
   readonly settleMs: number;
   /** How long clients have to leave a generation, before it closes its idle connections. */

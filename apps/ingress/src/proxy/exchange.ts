@@ -1,7 +1,12 @@
 import { type Socket } from 'node:net';
+import { connectionFields } from '#machinery';
 
 /** Header fields in their order: a name in lower case, its value, the next name … */
 export type Fields = readonly string[];
+
+const clientHopFields = ['expect', 'host', 'http2-settings', 'proxy-authorization', 'te', 'trailer'];
+/** The fields that end at the proxy, in HTTP/1 and HTTP/2 alike. */
+export const hopFields: readonly string[] = [...connectionFields, ...clientHopFields];
 
 /** The first value of a field. */
 export function fieldOf(fields: Fields, name: string): string | undefined {
@@ -9,7 +14,6 @@ export function fieldOf(fields: Fields, name: string): string | undefined {
   return undefined;
 }
 
-/** All values of a field. */
 export function valuesOf(fields: Fields, name: string): readonly string[] {
   return fields.filter((_, index) => index % 2 === 1 && fields[index - 1] === name);
 }

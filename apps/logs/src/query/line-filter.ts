@@ -1,13 +1,11 @@
 import { fieldAt, fieldsOf } from '../lines/fields';
 import { type Level, levels } from '../lines/level';
-import { type Stream } from '../lines/log-line';
+import { type LogLine } from '../lines/log-line';
 import { type Query, type Term } from './parse-query';
 import { beginsWord, prefixesOf } from './words';
 
-export interface FilteredLine {
-  readonly text: string;
+export interface FilteredLine extends Pick<LogLine, 'text' | 'stream'> {
   readonly level: Level;
-  readonly stream: Stream;
 }
 
 /** Whether a line matches a query. */

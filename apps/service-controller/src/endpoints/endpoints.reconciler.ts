@@ -28,7 +28,7 @@ import {
 } from '#machinery';
 import { Pace } from '../pace';
 import { ServicePods, isHeadless, selectsPods } from '../service-pods';
-import { TriggerTimes } from '../trigger-times';
+import { TriggerTimes, withTriggerTime } from '../trigger-times';
 import { annotations as annotationNames, labels as labelNames, managers } from '../well-known';
 import { truncateSubsets } from './repack-subsets';
 import { subsetsOf } from './subsets';
@@ -93,7 +93,13 @@ export class EndpointsReconciler implements Reconciler<Service> {
       overCapacityOf(current) === overCapacityOf(desired)
     )
       return;
-    await this.write(key, service, withTriggerTime(desired, triggerTime), current === undefined);
+    const annotations = withTriggerTime(desired.metadata?.annotations ?? {}, triggerTime);
+    await this.write(
+      key,
+      service,
+      { ...desired, metadata: { ...desired.metadata, annotations } },
+      current === undefined,
+    );
   }
 
   private async write(key: string, service: Stored<Service>, endpoints: Endpoints, isNew: boolean): Promise<void> {
@@ -161,11 +167,4 @@ function desiredEndpoints(
 
 function overCapacityOf({ metadata }: DeepReadonly<Endpoints>): string | undefined {
   return metadata?.annotations?.[annotationNames.overCapacity];
-}
-
-function withTriggerTime(endpoints: Endpoints, time: string | undefined): Endpoints {
-  const annotations = { ...endpoints.metadata?.annotations };
-  delete annotations[annotationNames.triggerTime];
-  if (time !== undefined) annotations[annotationNames.triggerTime] = time;
-  return { ...endpoints, metadata: { ...endpoints.metadata, annotations } };
 }

@@ -16,12 +16,12 @@ import {
   controllerReference,
   deepEqualSemantic,
 } from '#controller';
-import { type Clock, type DeepReadonly, type Stored, errorMessage, hasReason, keyOf, objectKey } from '#machinery';
+import { type Clock, type Stored, errorMessage, hasReason, keyOf, objectKey } from '#machinery';
 import { type ServiceControllerConfig } from '../config';
 import { Pace } from '../pace';
 import { ServicePods, isHeadless, selectsPods } from '../service-pods';
-import { TriggerTimes } from '../trigger-times';
-import { annotations as annotationNames, labels as labelNames, managers } from '../well-known';
+import { TriggerTimes, withTriggerTime } from '../trigger-times';
+import { labels as labelNames, managers } from '../well-known';
 import { planSlices } from './plan-slices';
 import { addressTypes, podEndpoints } from './pod-endpoints';
 import { SliceIndex } from './slice-index';
@@ -141,13 +141,4 @@ function sliceLabels(service: Stored<Service>): Record<string, string> {
 
 function isOwnedBy({ metadata }: Stored<EndpointSlice>, service: Stored<Service>): boolean {
   return metadata.ownerReferences?.some(({ uid }) => uid === service.metadata.uid) ?? false;
-}
-
-function withTriggerTime(
-  before: DeepReadonly<Record<string, string>>,
-  time: string | undefined,
-): Record<string, string> {
-  const annotations = { ...before };
-  delete annotations[annotationNames.triggerTime];
-  return time === undefined ? annotations : { ...annotations, [annotationNames.triggerTime]: time };
 }

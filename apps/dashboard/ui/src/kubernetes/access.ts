@@ -1,15 +1,13 @@
 import { type KubernetesClient } from './client';
 import { type KubernetesObject } from './objects';
+import { type ObjectPath } from './resource-type';
 
 /** A request in the terms of RBAC. */
-export interface AccessRequest {
+export interface AccessRequest extends ObjectPath {
   verb: string;
   group?: string;
   /** The plural name. */
   resource: string;
-  subresource?: string;
-  namespace?: string;
-  name?: string;
 }
 
 export interface Access {

@@ -5,16 +5,8 @@ import { useLoaded } from '../tools/common/use-loaded';
 import { usePages } from '../use-pages';
 import { type Histogram, type LogEntry, type LogQuery, countLogs, searchLogs } from './requests';
 
-interface LogSearch {
-  entries: readonly LogEntry[];
-  histogram: Histogram | undefined;
-  isLoading: boolean;
-  error: ApiError | undefined;
-  loadMore: (() => void) | undefined;
-}
-
 /** Searches again when the query or `attempt` changes. A former search is aborted. */
-export function useLogSearch({ namespace, query, workload, since }: LogQuery, attempt: number): LogSearch {
+export function useLogSearch({ namespace, query, workload, since }: LogQuery, attempt: number) {
   const { client } = useCluster();
   const dependencies = [client, namespace, query, workload, since, attempt];
   const load = useCallback(async (token: string | undefined, signal: AbortSignal) => {

@@ -3,17 +3,8 @@ import { type FieldRequirement, tryFieldSelector } from '#machinery';
 import { type RequestInfo } from '../../core/request/request-info';
 
 /** The attributes of a request that authorization depends on. */
-export interface Attributes {
+export interface Attributes extends Omit<RequestInfo, 'prefix' | 'version' | 'parts'> {
   readonly user: UserInfo;
-  readonly verb: string;
-  readonly isResourceRequest: boolean;
-  readonly group: string;
-  readonly resource: string;
-  readonly subresource: string;
-  readonly namespace: string;
-  readonly name: string;
-  /** Path of a request that is not for a resource. */
-  readonly path: string;
   /** Field selector of a list, watch or deletecollection (KEP-4601). Absent if there is none or it cannot be parsed. */
   readonly fieldSelector?: readonly FieldRequirement[];
 }

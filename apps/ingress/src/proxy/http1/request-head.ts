@@ -1,5 +1,4 @@
-import { connectionFields } from '#machinery';
-import { type Fields } from '../exchange';
+import { type Fields, hopFields } from '../exchange';
 import { HttpError } from '../http-error';
 import { connectionOptions, parseFields, parseLength } from './fields';
 
@@ -34,16 +33,7 @@ export function isRequestLine(method: string, target: string, authority: string)
 }
 
 /** Fields that only concern the connection to the client, and are not forwarded. HTTP/2 backends get `te: trailers` from the proxy. */
-const endsHere: ReadonlySet<string> = new Set([
-  ...connectionFields,
-  'content-length',
-  'expect',
-  'host',
-  'http2-settings',
-  'proxy-authorization',
-  'te',
-  'trailer',
-]);
+const endsHere: ReadonlySet<string> = new Set([...hopFields, 'content-length']);
 
 /**
  * Parses a request up to its empty line. Throws an `HttpError` for everything that two servers could understand in two ways (RFC 9112,

@@ -1,17 +1,8 @@
 import { type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http2';
-import { connectionFields } from '#machinery';
-import { type Fields } from '../exchange';
+import { type Fields, hopFields } from '../exchange';
 
 /** Fields of the connection and its framing, which HTTP/2 does not have. */
-const excluded: ReadonlySet<string> = new Set([
-  ...connectionFields,
-  'expect',
-  'host',
-  'http2-settings',
-  'proxy-authorization',
-  'te',
-  'trailer',
-]);
+const excluded: ReadonlySet<string> = new Set(hopFields);
 
 /** The fields of a message without pseudo-headers. */
 export function receivedFields(raw: readonly string[], headers: IncomingHttpHeaders, isRequest: boolean): Fields {

@@ -321,7 +321,6 @@ function portRules(states: readonly ListenerState[]): ReadonlyMap<string, PortRu
   return new Map([...places].map(([place, members]) => [place, new PortRules(members)]));
 }
 
-/** Whether a listener is in the routing table. */
 function isInTable({ rejected, addresses }: ListenerState): boolean {
   return rejected === undefined && addresses.unusable === undefined;
 }
