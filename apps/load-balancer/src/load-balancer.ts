@@ -117,7 +117,6 @@ class LoadBalancer {
     for (const upstream of this.upstreams.get(backend) ?? []) upstream.destroy();
   }
 
-  /** Serves one client connection. */
   private async serve(client: Socket): Promise<void> {
     this.clients.add(client);
     client.once('close', () => this.clients.delete(client));

@@ -4,7 +4,6 @@ import { type ServerAccess } from '#client';
 import { type Reservation } from './node/reserved';
 import { type EvictionPolicy } from './node/thresholds';
 
-/** Configuration of one node agent. */
 export interface NodeAgentConfig {
   readonly nodeName: string;
   /**

@@ -2,6 +2,7 @@ import { type Pod, resources } from '#api';
 import {
   type ControlledIndex,
   type ControllerDependencies,
+  controllerReference,
   type Lister,
   Expectations,
   PassLimiter,
@@ -13,11 +14,13 @@ import {
   indexByController,
 } from '#controller';
 import { type DeepReadonly, type Stored, controllerOf, keyOf } from '#machinery';
-import { isPodActive, isPodTerminal, isPodTerminating } from '#pods';
-import { manageReplicas } from './manage-replicas';
+import { isPodActive, isPodTerminal, isPodTerminating, podFromTemplate, podsToDelete } from '#pods';
 import { type ReplicaKind, type ReplicaOwner } from './replica-kind';
 import { ReplicaMetrics } from './replica-metrics';
 import { replicaStatus, writeReplicaStatus } from './replica-status';
+
+/** Maximum number of pods created or deleted by one `reconcile`, as upstream. */
+const burstReplicas = 500;
 
 /** How often to check whether the cache shows the last writes. Usually its events trigger `reconcile` earlier. */
 const recheckMs = 1000;
@@ -67,15 +70,7 @@ export abstract class ReplicaReconciler<T extends ReplicaOwner> implements Recon
 
     const error =
       isCaughtUp && owner.metadata.deletionTimestamp === undefined
-        ? await manageReplicas({
-            kind: this.kind,
-            podControl: this.podControl,
-            metrics: this.metrics,
-            owner,
-            active,
-            related: () => this.relatedPods(owner),
-            now: this.deps.clock.now(),
-          })
+        ? await this.manageReplicas(owner, active)
         : undefined;
 
     const { status, recheckInMs } = replicaStatus({
@@ -90,6 +85,24 @@ export abstract class ReplicaReconciler<T extends ReplicaOwner> implements Recon
 
     const waits = [isCaughtUp ? 0 : recheckMs, recheckInMs ?? 0].filter((wait) => wait > 0);
     return waits.length === 0 ? undefined : { requeueAfterMs: Math.min(...waits) };
+  }
+
+  /**
+   * Creates or deletes pods to match `spec.replicas`.
+   * @returns the error, which the caller reports in the status before it throws it
+   */
+  private async manageReplicas(owner: Stored<T>, active: readonly DeepReadonly<Pod>[]): Promise<Error | undefined> {
+    const missing = (owner.spec?.replicas ?? 1) - active.length;
+    if (missing > 0) {
+      const pod = podFromTemplate(owner.spec?.template, owner, controllerReference(this.kind.resource, owner));
+      const pods = Array.from({ length: Math.min(missing, burstReplicas) }, () => pod);
+      return this.podControl.create(owner, pods);
+    }
+    if (missing === 0) return undefined;
+    const now = this.deps.clock.now();
+    const surplus = podsToDelete(active, Math.min(-missing, burstReplicas), { related: this.relatedPods(owner), now });
+    this.metrics.chosen(active, surplus, now);
+    return this.podControl.delete(owner, surplus);
   }
 
   private claim(owner: Stored<T>): Promise<DeepReadonly<Pod>[]> {

@@ -39,7 +39,6 @@ export interface Snapshot {
   /** Nodes with pods that have required anti-affinity. Only these pods can forbid nodes to the incoming pod. */
   readonly nodesWithRequiredAntiAffinity: readonly NodeInfo[];
   readonly nodesWithAffinity: readonly NodeInfo[];
-  /** The nodes that have a label. */
   readonly nodesWithLabel: (key: string) => readonly NodeInfo[];
   /** See `NodeMemos.perNode`. */
   readonly perNode: NodeMemos['perNode'];

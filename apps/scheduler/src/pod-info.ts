@@ -94,7 +94,6 @@ export function withMatchLabelKeys(
   return { ...term.labelSelector, matchExpressions: [...(term.labelSelector.matchExpressions ?? []), ...extra] };
 }
 
-/** Whether the term matches a pod. */
 export function termMatches(
   term: AffinityTerm,
   pod: PodInfo,

@@ -21,7 +21,6 @@ const BACKOFF_WINDOW_MS = 1_000;
 
 export interface QueuedPod {
   info: PodInfo;
-  /** Number of scheduling attempts. */
   attempts: number;
   /** Monotonic time of the first attempt. */
   firstAttemptAt: number;

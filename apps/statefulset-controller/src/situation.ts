@@ -13,7 +13,6 @@ export interface Situation {
   readonly current: RevisionView;
   /** The revision with the set's template. */
   readonly update: RevisionView;
-  /** Finds a claim by name. */
   readonly claim: (name: string) => ClaimView | undefined;
   /** Wall-clock milliseconds. */
   readonly now: number;

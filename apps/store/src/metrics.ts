@@ -5,7 +5,6 @@ import { type Counter, type Gauge, type Histogram, metricsIn, type Registry } fr
 import { codeName } from './status';
 import { registerStoreMetrics } from './store-metrics';
 
-/** Records the metrics of one call. */
 export interface CallMetrics {
   received(bytes: number): void;
   sent(bytes: number): void;

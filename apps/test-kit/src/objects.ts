@@ -1,7 +1,8 @@
+import { type PodSpec, type PodTemplateSpec } from '#api';
 import { type Discovery } from '#client/discovery';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
+import { readFakeAnnotations } from '#runtime';
 import { type ApiAccess } from './api-access';
-import { checkAnnotations } from './check-annotations';
 import { hasCondition, parseCondition } from './conditions';
 import { type ClusterInMemory } from './in-memory-cluster';
 import { locate, type Location } from './locate';
@@ -9,6 +10,16 @@ import { isReference, readManifests } from './manifests';
 import { type ObjectRef } from './object-ref';
 import { type DeletionOptions, type NamespaceOptions, type WaitOptions } from './options';
 import { type Wait, waitFor } from './wait-for';
+
+/** A pod, or a workload with a pod template. */
+interface WithPod extends KubernetesObject {
+  readonly spec?: Partial<PodSpec> & {
+    readonly template?: PodTemplateSpec;
+    readonly jobTemplate?: { readonly spec?: { readonly template?: PodTemplateSpec } };
+  };
+}
+
+const WORKLOAD_VERSIONS: readonly unknown[] = ['v1', 'apps/v1', 'batch/v1'];
 
 /** The field manager of applied objects. */
 const FIELD_MANAGER = 'nestor-testing';
@@ -84,4 +95,22 @@ async function refsOf(targets: unknown): Promise<ObjectRef[]> {
 function refTo({ apiVersion, kind = '', metadata }: ObjectView): ObjectRef {
   if (!metadata?.name) throw new Error(`a ${kind} has no metadata.name`);
   return { apiVersion, kind, namespace: metadata.namespace || undefined, name: metadata.name };
+}
+
+/** Throws an `Error` if the object has a `nestor.dev/fake-…` annotation that would have no effect on simulated pods. */
+function checkAnnotations(object: WithPod): void {
+  const { apiVersion, kind, metadata, spec } = object;
+  const pod = kind === 'Pod' ? { metadata, spec } : (spec?.template ?? spec?.jobTemplate?.spec?.template);
+  if (pod == null || !WORKLOAD_VERSIONS.includes(apiVersion)) return;
+  const { settings, problems } = readFakeAnnotations(pod.metadata?.annotations ?? {});
+  const names = [pod.spec?.initContainers, pod.spec?.containers].flat().map((container) => container?.name);
+  const strays = settings.filter(({ container }) => container !== undefined && !names.includes(container));
+  const outside = readFakeAnnotations(metadata?.annotations ?? {});
+  const isMisplaced = settings.length === 0 && outside.settings.length > 0;
+  const messages = [
+    ...problems,
+    ...strays.map(({ container }) => `an annotation names the container ${container}, which the pod does not have`),
+    ...(isMisplaced ? ['nestor.dev/fake-… annotations belong in the metadata of the pod template'] : []),
+  ];
+  if (messages.length > 0) throw new Error(`cannot apply ${kind} ${metadata?.name}: ${messages.join('; ')}`);
 }

@@ -2,12 +2,12 @@ import { NotFoundException } from '@nestjs/common';
 import { type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type ControllerDependencies, type Lister } from '#controller';
+import { sendRequest } from '#http';
 import { type DeepReadonly } from '#machinery';
 import { type MetricSource, type ObjectMetric, type ObjectMetricQuery } from './metric-source';
 import { MonitorReader } from './monitor-reader';
 import { monitoredTargets } from './monitors';
 import { PodMetricsReader } from './pod-metrics-reader';
-import { scrape } from './scrape';
 import { scrapeUrl, type ScrapeTarget } from './scrape-target';
 
 /**
@@ -45,4 +45,17 @@ export class ScrapedPods implements MetricSource {
       found === undefined ? [] : [{ object: { kind: 'Pod', apiVersion: '/v1', name: pod.metadata.name }, ...found }],
     );
   }
+}
+
+/** Reads a page of metrics. Redirects are not followed. Rejects after 5 s, and for pages of more than 8 MiB. */
+async function scrape(url: URL): Promise<string> {
+  const { status, text } = await sendRequest(url, {
+    headers: { accept: 'text/plain;version=0.0.4' },
+    timeoutMs: 5_000,
+    maxBytes: 8 << 20,
+    // Pods have certificates of their own, if any.
+    rejectUnauthorized: false,
+  });
+  if (status !== 200) throw new Error(`${url.href} responds with ${status}`);
+  return text;
 }

@@ -1,6 +1,5 @@
 import { type LabelMatcher } from '#machinery';
 
-/** The value of one metric for one pod. */
 export interface PodMetric {
   /** When the value was measured, in milliseconds since the epoch. */
   readonly time: number;

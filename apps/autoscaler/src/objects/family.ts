@@ -14,7 +14,6 @@ export interface Family<T> {
   readonly samples: (object: DeepReadonly<T>) => readonly Sample[];
 }
 
-/** The metrics of a kind. */
 export interface KindMetrics<T extends KubernetesObject> {
   readonly resource: Resource<T>;
   /** Labels that identify the object. Each sample has them. */

@@ -1,18 +1,30 @@
+import { promisify } from 'node:util';
+import { inflateRaw } from 'node:zlib';
 import { Controller, type OnApplicationBootstrap, type OnApplicationShutdown, UseFilters } from '@nestjs/common';
 import { type BaseRpcContext, Ctx, MessagePattern, Payload } from '@nestjs/microservices';
 import { unbase32 } from '#bus';
 import { RethrowFilter } from '#bus/nest';
 import { type ObjectClient } from '#client';
 import { InjectClient, InjectClock, InjectConfig, InjectLogger } from '#controller';
-import { type LogAnswer, logReadySubject, type LogRequest, logSubject } from '#bus/log-batches';
+import {
+  type LogAnswer,
+  type LogBatch,
+  logReadySubject,
+  type LogRequest,
+  type LogSource,
+  logSubject,
+  maximumBatchBytes,
+} from '#bus/log-batches';
 import { type Clock, type Timer } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type LogsConfig } from '../config';
 import { LogWriter, type ReceivedBatch } from './log-writer';
 import { LogMetrics } from '../log-metrics';
 import { PodCheck } from './pod-check';
-import { receiveBatch } from './receive-batch';
 import { WriteQueue } from './write-queue';
+
+const decompress = promisify(inflateRaw);
+const longestName = 512;
 
 const announcementMs = 10_000;
 const nodePrefix = /^system:node:/;
@@ -78,4 +90,29 @@ export class IngestController implements OnApplicationBootstrap, OnApplicationSh
     this.metrics.receivedBytes.inc(valid.reduce((sum, { entries }) => sum + entries.length, 0));
     return { positions: received.map((batch) => (batch === undefined ? null : (positions.next().value ?? null))) };
   }
+}
+
+/** Checks and decompresses what a node has sent. Undefined if it is invalid. */
+async function receiveBatch(node: string, value: unknown): Promise<ReceivedBatch | undefined> {
+  const { source, from, data } = (value ?? {}) as Partial<LogBatch>;
+  if (!isSource(source) || !Number.isSafeInteger(from) || typeof data !== 'string') return undefined;
+  try {
+    const bytes = Buffer.from(data, 'base64');
+    const entries = bytes.length === 0 ? bytes : await decompress(bytes, { maxOutputLength: maximumBatchBytes });
+    return { node, source, from: from!, entries };
+  } catch {
+    return undefined;
+  }
+}
+
+function isSource(value: unknown): value is LogSource {
+  const { id, namespace, pod, podUid, container, workload, labels } = (value ?? {}) as Partial<LogSource>;
+  const names = [id, namespace, pod, podUid, container, workload?.kind, workload?.name];
+  return (
+    names.every(isName) && typeof labels === 'object' && Object.values(labels).every((one) => typeof one === 'string')
+  );
+}
+
+function isName(value: unknown): boolean {
+  return typeof value === 'string' && value.length <= longestName && !value.includes('\0');
 }

@@ -9,7 +9,6 @@ import { serviceEnvironment } from './service-env';
 
 export interface EnvironmentSources {
   readonly objects: ObjectReader;
-  /** Services of a namespace. */
   services(namespace: string): readonly DeepReadonly<Service>[];
   readonly addresses: PodAddresses;
   readonly allocatable: Allocatable;

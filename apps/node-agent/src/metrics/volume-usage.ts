@@ -4,7 +4,6 @@ import { type VolumeManager } from '../volumes/volume-manager';
 import { type DirectorySizes } from './directory-sizes';
 import { type FileSystems, type FileSystemUsage } from './file-systems';
 
-/** The usage of a volume of a pod. */
 export interface VolumeUsage extends FileSystemUsage {
   readonly podUid: string;
   /** Its name in the pod. */

@@ -77,7 +77,6 @@ export class ScriptedRuntime implements ContainerRuntime {
     return this.calls.splice(0);
   }
 
-  /** The running container with this name. */
   running(name: string): Mutable<ContainerStatus> | undefined {
     return [...this.containers.values()].find((container) => container.name === name && container.state === 'running');
   }

@@ -8,7 +8,6 @@ import { type MountedVolume, type VolumeContext, type VolumePlugin, type VolumeS
 
 const defaultMode = 0o644;
 
-/** The directory of a volume. */
 export function volumeDirectory({ podDirectory, volume }: VolumeContext, folder: string): string {
   return path.join(podDirectory, 'volumes', folder, volume.name);
 }

@@ -28,7 +28,6 @@ export function isUndecided(request: SigningRequest): boolean {
   );
 }
 
-/** The request with an additional condition. */
 export function withAddedCondition(request: SigningRequest, condition: Condition): SigningRequest {
   const { status } = request;
   return { ...request, status: { ...status, conditions: [...(status?.conditions ?? []), condition] } };

@@ -12,10 +12,13 @@ import { type SchedulingQueue } from '../scheduling-queue';
 import { DEPENDENCIES } from '../tokens';
 import { DisruptionBudgets } from './disruption-budgets';
 import { FairPreemption } from './fair-preemption';
-import { membershipOf } from './membership';
 import { ShareReporter } from './share-reporter';
-import { TeamLedger } from './team-ledger';
+import { type Membership, TeamLedger } from './team-ledger';
 import { describeTeam, type TeamStatus, teamStatuses } from './team-status';
+
+const teamLabel = 'nestor.dev/team';
+const weightLabel = 'nestor.dev/weight';
+const MAX_WEIGHT = 1_000_000;
 
 /** Each failed pod's event shows its team, and counting the waiting pods visits all of them. */
 const STATUS_CACHE_MS = 250;
@@ -159,4 +162,20 @@ export class FairShares {
     if (note !== undefined)
       this.recorder.record({ regarding: namespace, type: 'Warning', reason: 'InvalidTeam', action: 'Sharing', note });
   }
+}
+
+/** Reads the labels of a namespace. `problem` is for its administrator. */
+function membershipOf({ metadata }: DeepReadonly<Namespace>): Membership & { readonly problem?: string } {
+  const team = metadata?.labels?.[teamLabel] || (metadata?.name ?? '');
+  const misplaced = [teamLabel, weightLabel].find((key) => metadata?.annotations?.[key] !== undefined);
+  const problem = misplaced && `${misplaced} has no effect as an annotation; make it a label`;
+  const text = metadata?.labels?.[weightLabel];
+  if (text === undefined) return { team, weight: undefined, problem };
+  const weight = /^\d+(\.\d+)?$/.test(text) ? Number(text) : 0;
+  if (weight > 0 && weight <= MAX_WEIGHT) return { team, weight, problem };
+  return {
+    team,
+    weight: undefined,
+    problem: `the label ${weightLabel} is ${JSON.stringify(text)}, and is ignored; it must be a number above 0, up to ${MAX_WEIGHT}`,
+  };
 }

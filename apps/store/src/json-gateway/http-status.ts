@@ -27,7 +27,6 @@ export function httpStatusOf({ code }: Status): number {
   return httpStatuses[code];
 }
 
-/** The body of an error response. */
 export function errorBody({ code, details }: Status): object {
   return { error: details, message: details, code };
 }

@@ -1,12 +1,12 @@
-import { type ReactNode } from 'react';
+import { type ReactNode, useCallback } from 'react';
 import { Age, Button, Notice, Spinner, Status } from '../components';
 import { nameOfType } from '../cluster';
 import { defineMessages, useMessages } from '../i18n';
 import { useCluster } from '../kubernetes-react';
 import { Link, objectPath } from '../router';
+import { usePages } from '../use-pages';
 import { ChangedFields } from './changed-fields';
-import { type Change, type HistoryItems, type HistoryQuery, type PastEvent } from './requests';
-import { useHistory } from './use-history';
+import { type Change, fetchHistory, type HistoryItems, type HistoryQuery, type PastEvent } from './requests';
 
 const messages = defineMessages({
   en: {
@@ -144,4 +144,19 @@ function ChangeItem({ change }: { change: Change }) {
       {verb === 'update' && <ChangedFields change={change} />}
     </Entry>
   );
+}
+
+/** The latest items first. */
+function useHistory<Collection extends keyof HistoryItems>(
+  collection: Collection,
+  { namespace, kind, name, by, since }: HistoryQuery,
+) {
+  const load = useCallback(
+    async (token: string | undefined, signal: AbortSignal) => {
+      const page = await fetchHistory(collection, { namespace, kind, name, by, since }, token, signal);
+      return { items: page.items, next: page.continue };
+    },
+    [collection, namespace, kind, name, by, since],
+  );
+  return usePages<HistoryItems[Collection]>(load);
 }

@@ -1,8 +1,8 @@
 import { type Container, type ContainerStatus, type Pod } from '../api-types';
 import { Age, PlainTable, Section, Status } from '../components';
+import { type Tone, statusTone } from '../components/status-tone';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject } from '../kubernetes';
-import { describeState } from './container-state';
 import { podSpecOf } from './references';
 
 const messages = defineMessages({
@@ -31,6 +31,12 @@ const messages = defineMessages({
     last: (reason) => `上次：${reason}`,
   },
 });
+
+interface StateDescription {
+  text: string;
+  tone: Tone;
+  since?: string | undefined;
+}
 
 /** The containers of a pod with their state, or those that a workload will start. */
 export function Containers({ object }: { object: KubernetesObject }) {
@@ -95,4 +101,21 @@ function ContainerRow({ container, isInitial, hasStatus, status }: ContainerRowP
       </td>
     </tr>
   );
+}
+
+function describeState(status: ContainerStatus | undefined): StateDescription {
+  const { running, terminated, waiting } = status?.state ?? {};
+  if (running) {
+    return {
+      text: status?.ready ? 'Running' : 'NotReady',
+      tone: status?.ready ? 'success' : 'progress',
+      since: running.startedAt,
+    };
+  }
+  if (terminated) {
+    const text = terminated.reason ?? `ExitCode:${terminated.exitCode}`;
+    return { text, tone: terminated.exitCode === 0 ? 'neutral' : 'danger', since: terminated.finishedAt };
+  }
+  const text = waiting?.reason ?? 'Waiting';
+  return { text, tone: text === 'Waiting' ? 'progress' : statusTone(text) };
 }

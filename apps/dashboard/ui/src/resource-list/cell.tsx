@@ -4,7 +4,6 @@ import { type TableRow } from '../kubernetes';
 import { type ShownColumn, namespaceColumn, statusColumns } from './columns';
 import { cellText, parseDuration, sinceColumns } from './sort-key';
 
-/** Types of events. */
 const eventTypes = new Set(['Normal', 'Warning']);
 /** More is cut off by the layout anyway, and a cell may hold a megabyte. */
 const maximumLength = 300;

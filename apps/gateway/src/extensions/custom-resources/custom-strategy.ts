@@ -6,15 +6,16 @@ import {
   type FieldError,
   forbidden,
   formatFieldError,
+  goQuote,
   type JsonValue,
   jsonEquals,
   type KubernetesObject,
   requestEntityTooLarge,
   withValidationBudget,
 } from '#machinery';
+import { standardFinalizers } from '../../storage/registry/object-meta-validation';
 import { applyDefaults, maximumDefaultBytes } from './defaults';
 import { isTerminating } from './crd-status';
-import { finalizerWarnings } from './finalizer-warnings';
 import { printerTable } from './printer-columns';
 import { validateScaleSpec, validateScaleStatus, valueAt } from './scale-paths';
 import { structureValidator } from './structure';
@@ -147,4 +148,19 @@ function selectorsOf({
       },
     ]),
   );
+}
+
+/** Warns of new finalizers without a domain, which may collide with other controllers' finalizers. */
+function finalizerWarnings(
+  { metadata }: DeepReadonly<KubernetesObject>,
+  old: DeepReadonly<KubernetesObject> | undefined,
+): readonly string[] {
+  const known = new Set(old?.metadata?.finalizers);
+  return [...new Set(metadata?.finalizers)]
+    .filter((name) => !known.has(name) && !name.includes('/') && !standardFinalizers.has(name))
+    .sort()
+    .map(
+      (name) =>
+        `metadata.finalizers: ${goQuote(name)}: prefer a domain-qualified finalizer name to avoid accidental conflicts with other finalizer writers`,
+    );
 }

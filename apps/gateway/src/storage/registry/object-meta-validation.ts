@@ -14,7 +14,7 @@ import {
 } from '#machinery';
 
 const metadata = FieldPath.of('metadata');
-const standardFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
+export const standardFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
 
 /** `ValidateObjectMeta`: the rules for metadata of a new object. */
 export function validateObjectMeta(

@@ -1,26 +1,33 @@
 import { randomUUID } from 'node:crypto';
-import { type StrategyContext } from '#kinds';
+import { type NameRule, type StrategyContext } from '#kinds';
 import {
+  type ApiError,
   type DeepReadonly,
   type FieldError,
+  invalid,
+  isDns1123Subdomain,
+  isPathSegmentName,
+  jsonEquals,
   type KubernetesObject,
+  maskTrailingDash,
   type ObjectMeta,
+  showEmptyCollections,
   withValidationBudget,
   zeroStruct,
   type Steps,
 } from '#machinery';
 import { checkNamespace } from '../../core/codec/request-checks';
 import { type ServedResource } from '../../core/resources/served-resource';
-import { isNewGeneration, tracksGeneration } from './generation';
-import { defaultNameRule } from './names';
 import {
   metadataChecks,
   validateFinalizers,
   validateObjectMeta,
   validateObjectMetaUpdate,
 } from './object-meta-validation';
-import { refused } from './refused';
 import { withoutStored } from './validation-ratcheting';
+
+/** `NameIsDNSSubdomain`, the rule of most kinds. */
+const nameIsDnsSubdomain: NameRule = (name, prefix) => isDns1123Subdomain(prefix ? maskTrailingDash(name) : name);
 
 type Warn = (message: string) => void;
 
@@ -135,4 +142,37 @@ function keepAllButStatus(object: WithStatus, old: DeepReadonly<WithStatus>): vo
   for (const key of Object.keys(object)) delete (object as Record<string, unknown>)[key];
   const { metadata: _metadata, status: _status, ...rest } = old as WithStatus;
   Object.assign(object, rest, { kind, apiVersion, metadata }, status === undefined ? {} : { status });
+}
+
+/** Names of roles and bindings, such as `system:node`, may be any path segment. Other names are DNS subdomains. */
+function defaultNameRule({ definition }: ServedResource): NameRule {
+  return definition.group === 'rbac.authorization.k8s.io' ? (name) => isPathSegmentName(name) : nameIsDnsSubdomain;
+}
+
+/** The response to a write of an invalid object. */
+function refused(resource: ServedResource, object: KubernetesObject, errors: readonly FieldError[]): ApiError {
+  return invalid(resource.groupKind, object.metadata?.name ?? '', showEmptyCollections(object, errors));
+}
+
+/** Whether `metadata.generation` counts changes of the desired state. */
+function tracksGeneration(resource: ServedResource): boolean {
+  const rule = resource.strategy.generation;
+  return rule === undefined ? resource.hasSubresource('status') : rule !== 'none';
+}
+
+/** Whether an update changes the desired state. */
+function isNewGeneration(
+  resource: ServedResource,
+  object: DeepReadonly<KubernetesObject>,
+  old: DeepReadonly<KubernetesObject>,
+): boolean {
+  if (!tracksGeneration(resource)) return false;
+  const rule = resource.strategy.generation;
+  if (typeof rule === 'function') return rule(object, old);
+  return !jsonEquals(desired(object), desired(old));
+}
+
+function desired(object: DeepReadonly<KubernetesObject>): object {
+  const { metadata: _metadata, status: _status, ...rest } = object as Record<string, unknown>;
+  return rest;
 }

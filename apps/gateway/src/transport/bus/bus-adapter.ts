@@ -24,7 +24,6 @@ const queue = 'gateway';
 /** Shorter than the callers' timeout. */
 const replayWaitMs = 3000;
 
-/** The running API server on the bus. */
 export interface RunningBusServer {
   /** Stops accepting requests. Resolves when all requests sent before have been served, or after `graceMs`. */
   drain(clock: Clock, graceMs: number): Promise<void>;

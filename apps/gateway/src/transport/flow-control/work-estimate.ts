@@ -6,7 +6,6 @@ export interface WorkEstimate {
   readonly seats: number;
   /** How long the request keeps its seats after the response, because watchers are told about its write. */
   readonly extraMs: number;
-  /** Whether it is a list. */
   readonly isList: boolean;
 }
 

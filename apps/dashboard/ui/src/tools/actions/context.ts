@@ -2,7 +2,6 @@ import { type ResourceType } from '../../kubernetes';
 import { type ActionObject } from '../common/workload';
 import { type ActionRequests } from './requests';
 
-/** What the dialog of an action gets. */
 export interface ActionDialogContext {
   type: ResourceType;
   object: ActionObject;

@@ -1,5 +1,5 @@
 import { FitAddon } from '@xterm/addon-fit';
-import { Terminal as XTerm } from '@xterm/xterm';
+import { type ITheme, Terminal as XTerm } from '@xterm/xterm';
 import { useEffect, useRef, useState } from 'react';
 import { Button, Notice, Select } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
@@ -7,7 +7,6 @@ import { Command, type CommandEnd, type KubernetesObject, type ResourceType } fr
 import { useAccess, useCluster } from '../../kubernetes-react';
 import { useTheme } from '../../theme';
 import { type PodSpec } from '../common/workload';
-import { terminalTheme } from './terminal-theme';
 
 const messages = defineMessages({
   en: {
@@ -208,4 +207,30 @@ function describe(state: 'connecting' | 'connected' | CommandEnd, t: (typeof mes
   if (typeof state === 'string') return t[state];
   if (state.type === 'exited') return t.exited(state.code);
   return state.type === 'failed' ? state.message : t.disconnected;
+}
+
+/** The page's surface and text. Programs' own colours are adapted to it by `minimumContrastRatio`. */
+function terminalTheme(theme: 'light' | 'dark'): ITheme {
+  const styles = getComputedStyle(document.documentElement);
+  const color = (name: string) => styles.getPropertyValue(name).trim();
+  const common = {
+    background: color('--surface'),
+    foreground: color('--text'),
+    cursor: color('--text'),
+    cursorAccent: color('--surface'),
+    selectionBackground: color('--selected'),
+  };
+  if (theme === 'dark') return common;
+  // The defaults are made for a dark background.
+  return {
+    ...common,
+    black: '#18212c',
+    red: '#b3261e',
+    green: '#1a7340',
+    yellow: '#8a5200',
+    blue: '#2457c5',
+    magenta: '#8b2fa8',
+    cyan: '#006a75',
+    white: '#55606e',
+  };
 }

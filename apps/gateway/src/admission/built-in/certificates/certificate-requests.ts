@@ -1,9 +1,8 @@
 import { type CertificateSigningRequest, resources } from '#api';
-import { parseRequest } from '#kinds';
+import { parseRequest, type UserInfo } from '#kinds';
 import { type DeepReadonly, goQuote, jsonEquals } from '#machinery';
-import { type Authorizer } from '../../../auth/authz/attributes';
+import { type Authorizer, resourceAttributes } from '../../../auth/authz/attributes';
 import { type AdmissionPlugin, type AdmissionRequest, refusal } from '../../admission';
-import { isAuthorizedForSigner } from './signer-authorization';
 
 type ReadonlyRequest = DeepReadonly<CertificateSigningRequest>;
 
@@ -64,3 +63,19 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
     throw refusal(request, `use of ${clientSigner} signer with system:masters group is not allowed`);
   },
 };
+
+/**
+ * Whether a user may `approve` or `sign` for a signer. Rights may name the signer or its whole domain
+ * (`example.com/*`).
+ */
+function isAuthorizedForSigner(
+  authorizer: Authorizer,
+  user: UserInfo,
+  verb: 'approve' | 'sign',
+  signerName: string,
+): boolean {
+  const domain = signerName.split('/')[0] ?? '';
+  const request = { verb, group: 'certificates.k8s.io', resource: 'signers' };
+  const isAllowed = (name: string) => authorizer.authorize(resourceAttributes(user, { ...request, name })).allowed;
+  return isAllowed(signerName) || isAllowed(`${domain}/*`);
+}

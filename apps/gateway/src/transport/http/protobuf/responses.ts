@@ -94,7 +94,6 @@ export function protobufMetadataList(
   ];
 }
 
-/** The position after a varint. */
 function afterVarint(bytes: Buffer, position: number): number {
   let index = position;
   while ((bytes[index] ?? 0) > 0x7f) index++;
