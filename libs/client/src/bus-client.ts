@@ -1,12 +1,11 @@
 import { type Bus, BusError, type BusErrorCode, apiSubject } from '#bus';
-import { ApiError, type Clock, type Status, asError } from '#machinery';
-import { type Fence } from './fence';
+import { ApiError, type Status, asError } from '#machinery';
 import { type RawCall } from './object-client';
-import { type ClosableObjectClient, createTransportClient } from './transport-client';
+import { type ClosableObjectClient, createTransportClient, type TransportClientOptions } from './transport-client';
 import { type Reply, type Transport, TransportError } from './transport';
 import { type WriteWindow } from './write-window';
 
-export interface BusClientOptions {
+export interface BusClientOptions extends TransportClientOptions {
   readonly bus: Bus;
   /** The client's identity. Only this user may publish to the subject of its requests. */
   readonly user: string;
@@ -14,12 +13,8 @@ export interface BusClientOptions {
   readonly sender?: string;
   /** Time limit for each attempt. Default 10 s. */
   readonly deadlineMs?: number;
-  readonly clock: Clock;
-  readonly random: () => number;
   /** The part before the slash becomes the field manager. */
   readonly userAgent: string;
-  /** The leader's current term, which is sent with writes. */
-  readonly fence?: () => Fence | undefined;
   /** Limits concurrent writes, except writes of Leases. Waiting in it does not count towards `deadlineMs`. */
   readonly window?: WriteWindow;
   /** Called for each response. */

@@ -1,21 +1,14 @@
 import { type BusCredentials, type BusIdentity } from '#bus';
-import { type Clock, type Timer, delay, unlessAborted } from '#machinery';
+import { type Timer, delay, unlessAborted } from '#machinery';
 import { createBusKey } from '#pki';
-import { type Logger } from '#telemetry';
 import { createHttpClient } from './http-client';
-import { BUS_CREDENTIALS_PATH, KnownServers } from './known-servers';
+import { BUS_CREDENTIALS_PATH, KnownServers, type KnownServersOptions } from './known-servers';
 
-export interface BusCredentialsOptions {
+export interface BusCredentialsOptions extends KnownServersOptions {
   /** The URLs of gateways, `https://host:port`. Any one of them can issue credentials, as can those that they report. */
   readonly servers: readonly string[];
-  /** The client certificate. Read before each request, because certificates are renewed. */
+  /** The client certificate, whose common name is `user`. Read before each request, because certificates are renewed. */
   readonly tls: () => { readonly caPem: string; readonly certificatePem: string; readonly keyPem: string };
-  /** The certificate's common name. */
-  readonly user: string;
-  readonly userAgent: string;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
   /** Aborts the wait for the first credentials. */
   readonly signal?: AbortSignal;
 }

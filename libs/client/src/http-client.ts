@@ -1,23 +1,19 @@
 import { type Dispatcher, type Pool } from 'undici';
-import { type Clock, decodeJson, encodeJson } from '#machinery';
+import { decodeJson, encodeJson } from '#machinery';
 import { type Connection, readWatchEvents, type WatchEvent } from './connection';
-import { type Fence, fenceHeader, formatFence } from './fence';
+import { fenceHeader, formatFence } from './fence';
 import { type RawCall } from './object-client';
 import { toApiError } from './retry';
 import { identityHeaders, openPool, type ServerAccess } from './server-access';
-import { type ClosableObjectClient, createTransportClient } from './transport-client';
+import { type ClosableObjectClient, createTransportClient, type TransportClientOptions } from './transport-client';
 import { type Body, type Reply, TransportError } from './transport';
 
-export interface HttpClientOptions extends ServerAccess {
+export interface HttpClientOptions extends ServerAccess, TransportClientOptions {
   /** Time limit for each attempt. For a GET it starts again whenever data arrives. Default 10 s. */
   readonly deadlineMs?: number;
   /** Takes its place for the pages of lists, which then do not count towards `connections`. */
   readonly listDeadlineMs?: number;
-  readonly clock: Clock;
-  readonly random: () => number;
   readonly userAgent: string;
-  /** The leader's current term, which is sent with writes. */
-  readonly fence?: () => Fence | undefined;
   /** The maximum number of connections. Default 8. */
   readonly connections?: number;
 }
@@ -35,7 +31,7 @@ const unsent: ReadonlySet<string> = new Set([
 const longestReadMs = 30 * 60_000;
 const largestResponseBytes = 2 ** 29;
 
-export type HttpConnectionOptions = Omit<HttpClientOptions, 'clock' | 'random' | 'fence'>;
+export type HttpConnectionOptions = Omit<HttpClientOptions, keyof TransportClientOptions>;
 
 /** An API client over HTTPS. */
 export function createHttpClient(options: HttpClientOptions): ClosableObjectClient {

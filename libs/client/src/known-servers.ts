@@ -1,17 +1,14 @@
 import { type Bus } from '#bus';
-import { type Clock, isStringList, jsonEquals, type Timer } from '#machinery';
-import { type Logger } from '#telemetry';
+import { isStringList, jsonEquals, type Timer } from '#machinery';
+import { type BaseDependencies } from '#telemetry';
 import { createBusClient } from './bus-client';
 
 export const BUS_CREDENTIALS_PATH = '/nestor/v1/bus-credentials';
 const POLL_MS = 5_000;
 
-export interface KnownServersOptions {
+export interface KnownServersOptions extends BaseDependencies {
   readonly user: string;
   readonly userAgent: string;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
 }
 
 /** The URLs of brokers and gateways, as a gateway last reported them. */

@@ -41,7 +41,7 @@ type Any = Resource<KubernetesObject>;
 export type ClosableObjectClient = ObjectClient & { close(): Promise<void> };
 
 export interface TransportClientOptions extends RetryOptions {
-  /** The leader's current term. Called once per call, before the first attempt. */
+  /** The leader's current term, which is sent with writes. Called once per call, before the first attempt. */
   readonly fence?: () => Fence | undefined;
 }
 

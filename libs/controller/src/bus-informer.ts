@@ -10,16 +10,8 @@ import {
   isEventMessage,
 } from '#bus';
 import { type ObjectClient, collectionPath, withQuery } from '#client';
-import {
-  type Clock,
-  type DeepReadonly,
-  type KubernetesObject,
-  type Stored,
-  deepFreeze,
-  delay,
-  hasReason,
-} from '#machinery';
-import { type Logger } from '#telemetry';
+import { type DeepReadonly, type KubernetesObject, type Stored, deepFreeze, delay, hasReason } from '#machinery';
+import { type BaseDependencies } from '#telemetry';
 import { EventStream, type StreamNeed } from './event-stream';
 import { type Informer, type InformerHandler, type Lister, type Selection } from './informer';
 import { type CacheChange, ObjectCache } from './object-cache';
@@ -28,12 +20,9 @@ import { fieldFilter } from './object-filter';
 import { type Projection } from './projection';
 import { staleMs, type StreamMonitor } from './stream-monitor';
 
-export interface BusInformerOptions {
+export interface BusInformerOptions extends BaseDependencies {
   readonly bus: Bus;
   readonly client: ObjectClient;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
   /**
    * Whether caches leave out `metadata.managedFields`, which are about half of a pod and which no controller reads. The API keeps them
    * when an object without them is written. Only saves memory if the objects are not shared with a gateway in this process.

@@ -1,13 +1,12 @@
 import { type ObjectClient } from '#client';
-import { type Clock } from '#machinery';
-import { type Logger, type Registry } from '#telemetry';
+import { type BaseDependencies, type Registry } from '#telemetry';
 import { type ActionRecorder } from './action-recorder';
 import { type EventRecorder } from './event-recorder';
 import { type InformerFactory } from './informer';
 import { type LeaderElector } from './leader-elector';
 
 /** What a controller app is started with, by its `main.ts` or by the composition root of `nestor up`. */
-export interface ControllerDependencies {
+export interface ControllerDependencies extends BaseDependencies {
   /** With the identity of this controller. */
   readonly client: ObjectClient;
   /** Shared by all controllers of the process. */
@@ -17,10 +16,6 @@ export interface ControllerDependencies {
   recorder(component: string): EventRecorder;
   /** @param component the `reportingController` of events, e.g. `default-scheduler` */
   actionRecorder(component: string): ActionRecorder;
-  readonly clock: Clock;
-  /** 0 ≤ x < 1; for jitter and names. */
-  readonly random: () => number;
-  readonly logger: Logger;
   readonly metrics: Registry;
   /** How often in a row `Conflict` and `NotFound` are taken for a stale cache, and retried without a warning. Default: always. */
   readonly quietRetries?: number;

@@ -1,16 +1,13 @@
 import { setMaxListeners } from 'node:events';
 import { type ObjectClient } from '#client';
-import { type Clock, delay, hasReason } from '#machinery';
-import { type Logger } from '#telemetry';
+import { delay, hasReason } from '#machinery';
+import { type BaseDependencies } from '#telemetry';
 import { concurrencyFor, EventThrottle } from './event-throttle';
 
-export interface EventWriterOptions {
+export interface EventWriterOptions extends BaseDependencies {
   readonly client: ObjectClient;
   /** The component that reports the events. */
   readonly component: string;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
   /** How many events may wait to be written. Further ones are dropped. Default 30,000. */
   readonly queueLimit?: number;
   /** Limits concurrent writes across the recorders that share it. Default: this recorder has its own. */

@@ -1,7 +1,6 @@
 import { type Lease, type LeaseSpec, resources } from '#api';
 import { type Fence, type ObjectClient } from '#client';
 import {
-  type Clock,
   type DeepReadonly,
   ignoring,
   type ObjectKey,
@@ -11,20 +10,17 @@ import {
   untilNextPeriod,
   waitAtMost,
 } from '#machinery';
-import { type Logger } from '#telemetry';
+import { type BaseDependencies } from '#telemetry';
 import { deepEqualSemantic } from './deep-equal';
 import { type ElectionGroup } from './election-group';
 import { type LeaderElector } from './leader-elector';
 
-export interface LeaseElectorOptions {
+export interface LeaseElectorOptions extends BaseDependencies {
   /** Must not send a fence: fences are checked against the Lease that this client writes. */
   readonly client: ObjectClient;
   readonly lease: ObjectKey;
   /** Unique to this replica. */
   readonly identity: string;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
   /** How long other replicas wait after the last renewal that they observed. Default 15 s. */
   readonly leaseDurationMs?: number;
   /** How long this replica keeps leading without a successful renewal. Must be less than `leaseDurationMs`. Default 10 s. */

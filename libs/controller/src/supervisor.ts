@@ -1,22 +1,16 @@
 import { setMaxListeners } from 'node:events';
-import { backoffMs, type Clock, delay } from '#machinery';
-import { type Logger } from '#telemetry';
+import { backoffMs, delay } from '#machinery';
+import { type BaseDependencies } from '#telemetry';
 
 const restartDelays = { firstMs: 500, maxMs: 30_000 };
 /** A run that has lasted so long has recovered. */
 const stableMs = 5000;
 
-export interface SupervisorDependencies {
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
-}
-
 /** Runs loops that must not end, and starts one again with back-off if it throws. */
 export class LoopSupervisor {
   private readonly failures = new Map<string, string>();
 
-  constructor(private readonly dependencies: SupervisorDependencies) {}
+  constructor(private readonly dependencies: BaseDependencies) {}
 
   /** The loops that have failed and not recovered yet, with their errors. */
   problems(): string[] {

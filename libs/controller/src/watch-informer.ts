@@ -2,7 +2,6 @@ import { type Resource, formatGroupVersion } from '#api';
 import { type Connection, type ObjectClient, type WatchEvent, collectionPath, withQuery } from '#client';
 import {
   ApiError,
-  type Clock,
   type DeepReadonly,
   type KubernetesObject,
   type Status,
@@ -15,7 +14,7 @@ import {
   hasReason,
   unlessAborted,
 } from '#machinery';
-import { type Logger } from '#telemetry';
+import { type BaseDependencies } from '#telemetry';
 import { type Informer, type InformerHandler, type Selection } from './informer';
 import { ObjectCache } from './object-cache';
 
@@ -33,15 +32,12 @@ export function cacheSelectorOf(
   return selectors.find((selector) => selector.for.group === group && selector.for.plural === plural);
 }
 
-export interface WatchInformerOptions {
+export interface WatchInformerOptions extends BaseDependencies {
   readonly selectors?: readonly CacheSelector[];
   readonly client: ObjectClient;
   readonly connection: Pick<Connection, 'watch'>;
   /** Restricts namespaced resources to this namespace. Default: all. */
   readonly namespace?: string;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
 }
 
 const retryDelays = { firstMs: 200, maxMs: 30_000 };

@@ -1,5 +1,4 @@
-import { type Clock } from '#machinery';
-import { type Logger } from '#telemetry';
+import { type BaseDependencies } from '#telemetry';
 import { type DiskUsage } from './image-service';
 import { type DevicePolicy } from './layers/layer-writer';
 import { type Platform } from './registry/platform';
@@ -25,13 +24,9 @@ export const defaultLimits: ImageLimits = {
 /** Runs `work` under a machine-wide mutex, like `withHostMutex`. */
 export type Mutex = <T>(name: string, work: () => Promise<T>) => Promise<T>;
 
-export interface ImageStoreOptions {
+export interface ImageStoreOptions extends BaseDependencies {
   /** Contains the whole store. Created with mode 0700. Must be on one file system, because files are renamed within it. */
   readonly directory: string;
-  readonly clock: Clock;
-  /** Returns a number in [0, 1), for jitter. */
-  readonly random: () => number;
-  readonly logger: Logger;
   readonly mutex: Mutex;
   /** The platform of images to pull. Default: the platform of this machine. */
   readonly platform?: Platform;

@@ -11,9 +11,9 @@ import {
   type InformerFactory,
   type LeaderElector,
 } from '#controller';
-import { type Clock, getOrCreate } from '#machinery';
+import { getOrCreate } from '#machinery';
 import { type RenewedKeyPair } from '#pki';
-import { type Logger, type Registry } from '#telemetry';
+import { type BaseDependencies, type Registry } from '#telemetry';
 import { type ClientFactory } from './client-factory';
 import { users } from './identities';
 import { type PostgresServer } from './postgres-server';
@@ -26,14 +26,11 @@ export interface ServingIdentity {
   readonly caPem: string;
 }
 
-export interface ComponentDependenciesOptions {
+export interface ComponentDependenciesOptions extends BaseDependencies {
   readonly bus: Bus;
   readonly clients: ClientFactory;
   /** Shared by all components of the process. */
   readonly informers: InformerFactory;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
   /** Absent: components start no servers. */
   readonly serving?: ServingIdentity;
   /** The cluster's own database server, which starts on first use. Absent: services need a DATABASE_URL. */

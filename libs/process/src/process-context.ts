@@ -1,15 +1,11 @@
-import { type Clock } from '#machinery';
 import { type RenewedKeyPair } from '#pki';
-import { type HealthCheck, type Logger, type Registry, type RunningComponent } from '#telemetry';
+import { type BaseDependencies, type HealthCheck, type Registry, type RunningComponent } from '#telemetry';
 import { type processSettings } from './common-settings';
 import { type DebugPage } from './health-server';
 import { type Settings, type SettingsTable } from './settings';
 
 /** What every process gives to the components that it starts. */
-export interface ComponentContext {
-  readonly logger: Logger;
-  readonly clock: Clock;
-  readonly random: () => number;
+export interface ComponentContext extends BaseDependencies {
   /** Aborts when the process is to stop, also while it starts. */
   readonly signal: AbortSignal;
   /** Registers something that has started. The process stops all in reverse order. Throws if the process is already stopping. */

@@ -1,6 +1,6 @@
-import { type Clock, type Timer } from '#machinery';
+import { type Timer } from '#machinery';
 import { type Message } from '#raft';
-import { type Logger } from '#telemetry';
+import { type BaseDependencies } from '#telemetry';
 import { type ConnectTls } from '../src/connect-options';
 import { storeErrors } from '../src/errors';
 import { type SnapshotMessage } from '../src/replication/peer-transport';
@@ -13,11 +13,8 @@ import { type Envelope, PATHS, writeEnvelope } from './protocol';
 import { sendSnapshot } from './send-snapshot';
 import { callUnary } from './unary';
 
-export interface PeerContext {
+export interface PeerContext extends BaseDependencies {
   readonly tls?: ConnectTls;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
   readonly metrics: PeerMetrics;
   /** Called when a message to this peer was lost. */
   unreachable(id: bigint): void;

@@ -1,6 +1,6 @@
 import { type etcdserverpb, watchService } from '#protocols/etcd';
-import { type Clock, asError, delay, type Timer } from '#machinery';
-import { type Logger } from '#telemetry';
+import { asError, delay, type Timer } from '#machinery';
+import { type BaseDependencies } from '#telemetry';
 import { storeErrors } from '../src/errors';
 import {
   StoreError,
@@ -16,11 +16,8 @@ import { toWatchCreate } from './requests';
 import { failureOf } from './status';
 import { WatchAssembler } from './watch-assembler';
 
-export interface RemoteWatchContext {
+export interface RemoteWatchContext extends BaseDependencies {
   readonly connections: Connections;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
   readonly keepAliveMs: number;
   /** The highest revision that the client had seen when `watch` was called. */
   readonly past: number;

@@ -1,5 +1,5 @@
 import { type Clock } from '#machinery';
-import { type Logger, type Registry } from '#telemetry';
+import { type BaseDependencies, type Registry } from '#telemetry';
 
 export interface ConnectTls {
   /** CA that signed the servers' certificates. */
@@ -15,7 +15,7 @@ export type OnRenewed = (
   listener: (pair: { readonly certificatePem: string; readonly keyPem: string }) => void,
 ) => () => void;
 
-export interface ConnectStoreOptions {
+export interface ConnectStoreOptions extends BaseDependencies {
   /** Members of one cluster: all `https://host:port`, or all `http://host:port`. */
   readonly endpoints: readonly string[];
   /** Called every five seconds for the current endpoints, which replace the earlier ones. */
@@ -23,10 +23,6 @@ export interface ConnectStoreOptions {
   /** Use the first endpoint whenever it is connected, also after it has failed. For a member on the same machine. */
   readonly prefersFirstEndpoint?: boolean;
   readonly tls?: ConnectTls;
-  readonly clock: Clock;
-  /** Jitter for retries: [0, 1). */
-  readonly random: () => number;
-  readonly logger: Logger;
   /** Limit for one request, including all attempts. Default 5,000. */
   readonly requestTimeoutMs?: number;
   /**
@@ -45,7 +41,7 @@ export interface ConnectOperatorOptions {
   readonly requestTimeoutMs?: number;
 }
 
-export interface PeerTransportOptions {
+export interface PeerTransportOptions extends BaseDependencies {
   /** Address on which peers reach this member. Without TLS it must be a loopback address. */
   readonly listen: { readonly host: string; readonly port: number };
   /** The certificate for both serving and connecting, and the CA that signs the peers' certificates. */
@@ -60,10 +56,6 @@ export interface PeerTransportOptions {
      */
     readonly allowedNames?: readonly string[];
   };
-  readonly clock: Clock;
-  /** Jitter for reconnects: [0, 1). */
-  readonly random: () => number;
-  readonly logger: Logger;
   /** Registry for connection metrics, which have etcd's names. Use one transport per registry. */
   readonly metrics?: Registry;
 }

@@ -1,3 +1,14 @@
+import { type Clock } from '#machinery';
+import { type Logger } from './logger';
+
+/** What code that waits, retries and logs is given, so that tests can replace it. */
+export interface BaseDependencies {
+  readonly clock: Clock;
+  /** Returns a number in [0, 1), for jitter and names. */
+  readonly random: () => number;
+  readonly logger: Logger;
+}
+
 /** A started component. */
 export interface RunningComponent {
   readonly name: string;

@@ -6,8 +6,7 @@ import { listNftTables } from '../host/nft-tables';
 import { StampedTables } from '../host/stamped-tables';
 import { type Pod, type Resource } from '#api';
 import { type InformerFactory } from '#controller';
-import { type Clock } from '#machinery';
-import { type Logger } from '#telemetry';
+import { type BaseDependencies } from '#telemetry';
 
 const BRIDGE_FILTERS = {
   ipv4: '/proc/sys/net/bridge/bridge-nf-call-iptables',
@@ -96,11 +95,8 @@ export interface NetworkPolicyConfig {
   readonly pods: Resource<Pod>;
 }
 
-export interface NetworkPolicyDependencies {
+export interface NetworkPolicyDependencies extends BaseDependencies {
   readonly informers: InformerFactory;
   /** Absent if this process cannot use nftables: then policies have no effect, and a warning says so. */
   readonly host?: PolicyHost;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
 }

@@ -1,16 +1,12 @@
 import { resources } from '#api';
 import { type InformerFactory, WorkQueue, runReconciler } from '#controller';
-import { type Clock } from '#machinery';
 import { computeOverlay, type OverlayOptions } from '#network';
-import { type Logger, type RunningComponent } from '#telemetry';
+import { type BaseDependencies, type RunningComponent } from '#telemetry';
 import { type OverlayHost } from './overlay-host';
 
-export interface OverlayDependencies {
+export interface OverlayDependencies extends BaseDependencies {
   readonly informers: InformerFactory;
   readonly host: OverlayHost;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
 }
 
 const KEY = 'overlay';

@@ -1,6 +1,6 @@
 import { type Endpoint, type EndpointSlice, type Node, resources, type Service, type ServiceCIDR } from '#api';
 import { type Informer, type InformerFactory } from '#controller';
-import { type Clock, type DeepReadonly, type Timer, errorMessage } from '#machinery';
+import { type DeepReadonly, type Timer, errorMessage } from '#machinery';
 import {
   announcedAddresses,
   computeServiceRules,
@@ -17,7 +17,7 @@ import {
   udpFrontends,
   type TunnelGuard,
 } from '#network';
-import { type Logger, type Registry, type RunningComponent } from '#telemetry';
+import { type BaseDependencies, type Registry, type RunningComponent } from '#telemetry';
 import { UnreachablePeers } from '../host/unreachable-peers';
 import { HealthCheckPorts } from './health-check-ports';
 import { type HostNetwork } from './host-network';
@@ -47,15 +47,12 @@ export interface ServiceProxyConfig {
   readonly tunnel?: TunnelGuard | undefined;
 }
 
-export interface ServiceProxyDependencies {
+export interface ServiceProxyDependencies extends BaseDependencies {
   readonly informers: InformerFactory;
   /** Absent if this process cannot use nftables: then only the userspace forwarder works. */
   readonly network?: HostNetwork;
   /** Present if this process has its own network namespace: opens node ports on the machine. */
   readonly nodePorts?: NodePorts;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
   readonly metrics: Registry;
 }
 

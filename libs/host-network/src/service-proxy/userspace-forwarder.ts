@@ -1,18 +1,14 @@
 import { type Backend, type Decision, type RuleSet, type ServicePortRule } from '#network';
-import { type Clock } from '#machinery';
-import { type Logger } from '#telemetry';
+import { type BaseDependencies } from '#telemetry';
 import { ForwarderTarget } from './forwarder-target';
 import { TcpForwarder } from './tcp-forwarder';
 import { UdpForwarder } from './udp-forwarder';
 
-export interface UserspaceForwarderOptions {
+export interface UserspaceForwarderOptions extends BaseDependencies {
   /** Addresses on which to serve node ports. Those that the host does not have are skipped. */
   readonly addresses: readonly string[];
   /** Whether to serve cluster IPs too, which must be local addresses of this host. */
   readonly forwardsClusterIps?: boolean;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
 }
 
 /** A port to listen on. */

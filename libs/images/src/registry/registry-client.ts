@@ -1,5 +1,5 @@
-import { type Clock, errorMessage, getOrCreate } from '#machinery';
-import { type Logger } from '#telemetry';
+import { errorMessage, getOrCreate } from '#machinery';
+import { type BaseDependencies } from '#telemetry';
 import { type RegistryNetwork } from './trust';
 import { type ImageCredentials } from '../image-service';
 import { digestOf, parseDigest } from '../content/digest';
@@ -14,13 +14,10 @@ import { isRetryable, type RetryContext, withRetries } from './retry';
 
 const maxSwapped = 500;
 
-export interface RegistryClientOptions {
+export interface RegistryClientOptions extends BaseDependencies {
   readonly registries: RegistryConfigs;
   readonly network?: RegistryNetwork;
   readonly mirrorLogins?: ImageLogins;
-  readonly logger: Logger;
-  readonly clock: Clock;
-  readonly random: () => number;
 }
 
 /** An image, and the credentials to pull it with. */

@@ -1,20 +1,17 @@
 import { type ObjectClient } from '#client';
-import { backoffMs, type Clock, delay, errorMessage } from '#machinery';
-import { type Logger } from '#telemetry';
+import { backoffMs, delay, errorMessage } from '#machinery';
+import { type BaseDependencies } from '#telemetry';
 import { type ClientConfigOf } from '../manifests/api-extensions';
 import { type OperatorDefinition, webhookName } from '../operator-definition';
 import { injectCa } from '../webhooks/ca-injection';
 import { renewCertificates, sharedCertificates } from '../webhooks/certificates';
 import { type WebhookServer } from '../webhooks/webhook-server';
 
-export interface CertificateSyncOptions {
+export interface CertificateSyncOptions extends BaseDependencies {
   readonly operator: OperatorDefinition;
   readonly server: WebhookServer;
   readonly namespace: string;
   readonly client: ObjectClient;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
 }
 
 /** How soon a replica follows a replaced Secret, and repairs a CA bundle that a deployment tool has removed. */

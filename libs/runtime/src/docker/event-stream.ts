@@ -1,6 +1,6 @@
 import { type Readable } from 'node:stream';
-import { type Clock, type Timer } from '#machinery';
-import { type Logger } from '#telemetry';
+import { type Timer } from '#machinery';
+import { type BaseDependencies } from '#telemetry';
 import { type RuntimeEvent } from '../container-runtime';
 import { type Engine } from './engine';
 import { keys, type Owner } from './labels';
@@ -28,12 +28,9 @@ export interface EventListener {
   resync(): void;
 }
 
-interface Options {
+interface Options extends BaseDependencies {
   readonly engine: Engine;
   readonly owner: Owner;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
 }
 
 /**

@@ -1,17 +1,13 @@
 import { ImageStore, type ImageStoreOptions } from '#images';
-import { type Clock, Semaphore } from '#machinery';
-import { type Logger } from '#telemetry';
+import { Semaphore } from '#machinery';
+import { type BaseDependencies } from '#telemetry';
 import { RuntimeError } from '../container-runtime';
 import { ImageVolumes } from '../image-volumes';
 import { type Engine } from './engine';
 
-export interface DockerImageVolumesOptions {
+export interface DockerImageVolumesOptions extends BaseDependencies {
   /** Where images of volumes are unpacked. Absent: pods with image volumes do not start. */
   readonly imageVolumes?: Pick<ImageStoreOptions, 'directory' | 'mutex'>;
-  readonly clock: Clock;
-  /** 0 ≤ x < 1; for jitter. */
-  readonly random: () => number;
-  readonly logger: Logger;
 }
 
 interface Opened {

@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { ImageStore, type ImageStoreOptions } from '#images';
-import { type Clock, Semaphore } from '#machinery';
+import { Semaphore } from '#machinery';
 import { removeDirectory, tryProgram } from '#host';
 import { cgroupOf } from '../cgroups/parent';
 import { RuntimeError } from '../container-runtime';
@@ -22,7 +22,7 @@ import { removeStagedMounts } from './staged-mounts';
 import { SyscallHelper } from './syscall-helper';
 import { settleUnfinished } from './unfinished';
 import { userNamespaceObstacles } from './user-namespace';
-import { type Logger } from '#telemetry';
+import { type BaseDependencies } from '#telemetry';
 import { type RootlessNetwork } from './rootless/host-ports';
 
 export interface NativeServices extends SandboxDependencies {
@@ -131,7 +131,7 @@ async function removeLeftovers(
   }
 }
 
-export interface NativeRuntimeOptions extends PodNetworkConfig {
+export interface NativeRuntimeOptions extends PodNetworkConfig, BaseDependencies {
   /**
    * State of this node's runtime; created if missing. Not shared, and on a file system that overlayfs accepts as its upper layer.
    */
@@ -145,8 +145,4 @@ export interface NativeRuntimeOptions extends PodNetworkConfig {
   readonly cni?: CniDirectories;
   /** Present if the node runs without root, in a `NodeNamespace`. */
   readonly rootless?: RootlessNetwork;
-  readonly clock: Clock;
-  /** Returns a number in [0, 1), for jitter. */
-  readonly random: () => number;
-  readonly logger: Logger;
 }

@@ -1,7 +1,7 @@
 import { type EndpointSlice, type Lease, type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type Clock, delay, formatMicroTime, ignoring, type KubernetesObject } from '#machinery';
-import { type Logger, type RunningComponent } from '#telemetry';
+import { delay, formatMicroTime, ignoring, type KubernetesObject } from '#machinery';
+import { type BaseDependencies, type RunningComponent } from '#telemetry';
 
 /** One replica of a component. */
 export interface AnnouncedReplica {
@@ -15,12 +15,8 @@ export interface AnnouncedReplica {
   publish(): Promise<void>;
 }
 
-export interface AnnouncerDependencies {
+export interface AnnouncerDependencies extends BaseDependencies {
   readonly client: ObjectClient;
-  readonly clock: Clock;
-  /** 0 ≤ x < 1 */
-  readonly random: () => number;
-  readonly logger: Logger;
   /** If given, a failing first announcement is retried until the signal aborts, and then rejects. Otherwise it rejects at the first failure. */
   readonly signal?: AbortSignal;
 }
