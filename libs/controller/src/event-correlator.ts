@@ -1,13 +1,11 @@
 import { type CoreEvent, type ObjectReference } from '#api';
 import { type Clock, formatTime } from '#machinery';
+import { type PlannedEvent } from './event-recorder';
 import { EventNames } from './event-reference';
 
 /** One thing to say about an object. */
-export interface Occurrence {
+export interface Occurrence extends PlannedEvent {
   readonly about: ObjectReference;
-  readonly type: 'Normal' | 'Warning';
-  readonly reason: string;
-  readonly message: string;
 }
 
 /** What to write: a new event, or one more occurrence of a written one. */

@@ -1,6 +1,6 @@
 import type * as api from '#api';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
-import { type Inspection, type InspectionRequest } from './inspections';
+import { type ContainerName, type Inspection, type InspectionRequest } from './inspections';
 
 /** What is known about a cluster at one moment. */
 export interface Snapshot {
@@ -28,10 +28,7 @@ export interface ListScope {
   readonly namespace?: string;
 }
 
-export interface LogRequest {
-  readonly namespace: string;
-  readonly pod: string;
-  readonly container: string;
+export interface LogRequest extends ContainerName {
   /** Whether the run before the current one is wanted. */
   readonly previous: boolean;
 }

@@ -1,6 +1,7 @@
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
 import * as asn1 from '@peculiar/asn1-x509';
 import { createHash, createPublicKey, type KeyObject, randomBytes, sign, X509Certificate } from 'node:crypto';
+import { type SigningOptions } from './certificate-types';
 import { keyUsages } from './key-usages';
 
 const ecdsaWithSha256 = new asn1.AlgorithmIdentifier({ algorithm: '1.2.840.10045.4.3.2' });
@@ -14,15 +15,10 @@ export interface AlternativeName {
 }
 
 /** What a certificate says. */
-export interface Certified {
+export interface Certified extends SigningOptions {
   readonly subject: asn1.Name;
   readonly publicKey: asn1.SubjectPublicKeyInfo;
   readonly names: readonly AlternativeName[];
-  /** Kubernetes' names of key usages. */
-  readonly usages: readonly string[];
-  /** In milliseconds since the epoch. */
-  readonly notBefore: number;
-  readonly notAfter: number;
   readonly isCa?: boolean;
 }
 

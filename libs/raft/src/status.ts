@@ -1,14 +1,10 @@
-import { type ConfState } from './entry';
+import { type ConfState, type HardState } from './entry';
 import { type ProgressState } from './progress';
 import { type Role } from './ready';
 
 /** A snapshot of a member's state, for operators and drivers. */
-export interface RaftStatus {
+export interface RaftStatus extends HardState {
   readonly id: bigint;
-  readonly term: number;
-  /** The member voted for in `term`, or 0n. */
-  readonly vote: bigint;
-  readonly commit: number;
   readonly applied: number;
   readonly lastIndex: number;
   /** 0n if unknown. */

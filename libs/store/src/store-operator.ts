@@ -1,5 +1,6 @@
 import { type StoreStatus } from './key-value-store';
 import { type Member } from './membership/membership';
+import { type ClusterAdministration } from './replication/cluster-administration';
 
 /** Status of one member, as it reports itself. */
 export interface MemberStatus extends StoreStatus {
@@ -12,16 +13,10 @@ export interface MemberStatus extends StoreStatus {
 }
 
 /** Maintenance operations on one member. Promises reject with `StoreError` and the member's own message. */
-export interface StoreOperator {
+export interface StoreOperator extends Omit<ClusterAdministration, 'memberList'> {
   readonly endpoint: string;
   status(): Promise<MemberStatus>;
   memberList(): Promise<readonly Member[]>;
-  memberAdd(peerUrls: readonly string[], isLearner: boolean): Promise<Member>;
-  memberRemove(id: bigint): Promise<void>;
-  memberUpdate(id: bigint, peerUrls: readonly string[]): Promise<void>;
-  memberPromote(id: bigint): Promise<void>;
-  /** Only the leader accepts this request. */
-  moveLeader(to: bigint): Promise<void>;
   /** The bytes of a saved snapshot, as `snapshotStatus` and `restoreSnapshot` read them. */
   snapshot(): AsyncIterable<Uint8Array>;
   close(): void;

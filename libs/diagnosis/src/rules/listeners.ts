@@ -10,17 +10,15 @@ import { hasNoClusterIp, mentionsPort, targetPortIn, webPorts } from '../ports';
 import { ongoingRefusals, type Refusal } from '../refusals';
 import { wordsOf } from '../settings';
 import { type Of } from '../snapshot';
-import { byAge, type Container, isBatch, type Workload } from '../workloads';
+import { byAge, type Container, isBatch } from '../workloads';
+import { type ContainerInPod } from './container-in-pod';
 
 /** Without a probe, a pod is ready before its program listens. */
 const startMs = 30_000;
 
 /** A ready pod behind a Service, of which no probe proves that it accepts connections. */
-interface UnprobedServer {
+interface UnprobedServer extends Pick<ContainerInPod, 'workload' | 'pod' | 'container'> {
   readonly service: Of<'Service'>;
-  readonly workload: Workload;
-  readonly pod: Of<'Pod'>;
-  readonly container: Container;
   /** The TCP ports of the pod to which the Service sends. */
   readonly targets: readonly number[];
 }

@@ -4,19 +4,13 @@ import { type Clock } from '#machinery';
 import { ignoreCodes } from '#host';
 import { type Layout } from './layout';
 import { isAlive, killAfter, processWithParent, type ProcessRef } from './processes';
-import { type OciRuntime } from './oci-runtime/oci-runtime';
-import { type NativeRecords } from './records';
+import { type SandboxDependencies } from './sandboxes';
 import { syscallHelperProgram } from './syscall-helper';
 
 /** How long leftover processes may take to end before they are killed. */
 const patienceMs = 10_000;
 
-interface Dependencies {
-  readonly layout: Layout;
-  readonly records: NativeRecords;
-  readonly runtime: OciRuntime;
-  readonly clock: Clock;
-}
+type Dependencies = Pick<SandboxDependencies, 'layout' | 'records' | 'runtime' | 'clock'>;
 
 /**
  * Completes or undoes what an earlier agent was doing when it was killed; the programs that it had started outlive it.

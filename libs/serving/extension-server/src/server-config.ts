@@ -3,14 +3,11 @@ import { type ObjectClient } from '#client';
 import { nodeNameOf } from '#machinery';
 import { type RenewedKeyPair } from '#pki';
 import { type ComponentDependencies, type extensionServerSettings, hostAddresses, type Settings } from '#process';
+import { type AnnouncedReplica } from '#serving/announcer';
 
 /** The Service in `kube-system` through which gateways reach the replicas. */
-export interface ExtensionService {
+export interface ExtensionService extends Pick<AnnouncedReplica, 'managedBy' | 'description'> {
   readonly name: string;
-  /** Value of the label `endpointslice.kubernetes.io/managed-by` on the slices of all replicas. */
-  readonly managedBy: string;
-  /** `metrics server`: in logs. */
-  readonly description: string;
   /** The last replica removes the APIServices when it stops, since clients would complain about an API that does not respond. */
   readonly isOptional?: boolean;
 }

@@ -1,18 +1,13 @@
-import { type Logger } from '#telemetry';
-import { type RunCommand } from '../../host/command';
 import { type HostFiles } from '../../host/host-files';
 import { ensureSysctl } from '../../host/sysctl';
 import { type HostNetworkState } from '../host-network-state';
-import { routeServices } from '../service-route';
+import { routeServices, type ServiceRouteOptions } from '../service-route';
 
-export interface Ipv6HostOptions {
-  readonly cluster: string;
+export interface Ipv6HostOptions extends Omit<ServiceRouteOptions, 'serviceCidr'> {
   /** IPv6 addresses of pods. */
   readonly clusterCidr: string;
   /** IPv6 addresses of Services. If given, they get a route. */
   readonly serviceCidr?: string;
-  readonly logger: Logger;
-  readonly run: RunCommand;
   readonly files: HostFiles;
 }
 

@@ -2,19 +2,14 @@ import { spawn } from 'node:child_process';
 import { open, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type Readable } from 'node:stream';
-import { RuntimeError } from '../../container-runtime';
+import { type ContainerConfig, RuntimeError } from '../../container-runtime';
 import { type Layout } from '../layout';
 import { commandOf, type SealedPerl } from '../launcher/sealed-perl';
 import { type OciRuntime } from './oci-runtime';
 
 const control = { resize: 1, reopenLogs: 2 } as const;
 
-export interface SupervisedContainer {
-  readonly name: string;
-  readonly tty: boolean;
-  readonly stdin: boolean;
-  readonly stdinOnce: boolean;
-}
+export type SupervisedContainer = Pick<ContainerConfig, 'name' | 'tty' | 'stdin' | 'stdinOnce'>;
 
 /**
  * Runs Nestor's supervisor, which has conmon's command line. Each container has its own supervisor process, which outlives

@@ -1,4 +1,4 @@
-import { RuntimeError } from '../../container-runtime';
+import { type ContainerSecurity, RuntimeError } from '../../container-runtime';
 
 /** All capabilities. The index is the bit number (linux/capability.h). */
 const all = [
@@ -20,11 +20,7 @@ const defaults = [
   .split(' ')
   .map((name) => `CAP_${name}`);
 
-interface Wanted {
-  readonly privileged: boolean;
-  readonly capabilitiesAdd: readonly string[];
-  readonly capabilitiesDrop: readonly string[];
-}
+type Wanted = Pick<ContainerSecurity, 'privileged' | 'capabilitiesAdd' | 'capabilitiesDrop'>;
 
 /**
  * The capabilities of a container, in the kernel's order.
