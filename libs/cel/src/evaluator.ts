@@ -1,8 +1,7 @@
 import { actualCost, costsByResult } from './cost/actual';
 import { listCost, mapCost, structCost } from './cost/factors';
 import { type Functions } from './functions/declarations';
-import { keywords } from './syntax/keywords';
-import { type CallNode, type Entry, type FoldNode, type Node } from './syntax/nodes';
+import { type CallNode, type Entry, type FoldNode, keywords, type Node } from './syntax/nodes';
 import { type CelMap, hasKey, isMap, keyOf, keysOf, Optional, typeName, TypeValue, valueOf } from './values/values';
 import { maximumWeight, Weights } from './values/weights';
 

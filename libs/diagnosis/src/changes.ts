@@ -1,7 +1,6 @@
 import { compareText, differences, encodeJson, type FieldChange } from '#machinery';
 import { type Cause, formatRef, refOf } from './cause';
-import { type Context } from './context';
-import { quote } from './finding';
+import { type Context, quote } from './finding';
 import { type AnyObject, type Kind, type Of } from './snapshot';
 import { containersOf, isKind, type Workload } from './workloads';
 

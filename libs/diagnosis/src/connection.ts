@@ -1,9 +1,8 @@
 import { isPodActive, isPodReady } from '#pods';
 import { type Cause, causesOf, formatRef, type ObjectRef, refKey, refOf } from './cause';
 import { nameOf } from './cluster-view';
-import { type Context, contextOf } from './context';
+import { type Context, contextOf, type Finding, finding } from './finding';
 import { causesIn } from './diagnose';
-import { type Finding, finding } from './finding';
 import { hintsFor } from './near-names';
 import { closedPortFinding, endpointOf, inspectingOnly } from './observations';
 import { type Direction, type Peer, peerOf } from './policies';

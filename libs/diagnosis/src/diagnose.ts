@@ -1,7 +1,6 @@
 import { type Cause } from './cause';
 import { withLastChange } from './changes';
-import { type Context, contextOf } from './context';
-import { type Finding } from './finding';
+import { type Context, contextOf, type Finding } from './finding';
 import { rootCauses } from './root-causes';
 import { autoscalerFindings } from './rules/autoscalers';
 import { deletionFindings } from './rules/deletions';

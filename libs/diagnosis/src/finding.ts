@@ -7,7 +7,21 @@ import {
   type ObjectRef,
   type Severity,
 } from './cause';
+import { ClusterView } from './cluster-view';
+import { type Snapshot } from './snapshot';
 import { type englishCauses } from './texts/english';
+import { Workloads } from './workloads';
+
+/** What the rules read. */
+export interface Context {
+  readonly view: ClusterView;
+  readonly workloads: Workloads;
+}
+
+export function contextOf(snapshot: Snapshot): Context {
+  const view = new ClusterView(snapshot);
+  return { view, workloads: new Workloads(view) };
+}
 
 type Placeholders<Text> = Text extends `${string}{${infer Name}}${infer Rest}` ? Name | Placeholders<Rest> : never;
 

@@ -1,6 +1,6 @@
 import { type Address, configuredAddresses, serviceAt } from './addresses';
 import { type ClusterView } from './cluster-view';
-import { type Context } from './context';
+import { type Context } from './finding';
 import { linesSinceSuccess, networkFailureIn } from './network-failures';
 import { findServicePort, type ServicePort } from './ports';
 import { type ContainerOfWorkload } from './settings';

@@ -2,8 +2,7 @@ import { appendTo, compareText } from '#machinery';
 import { backendsOf } from './backends';
 import { type Cause, type CauseId, type ObjectRef, refKey, refOf } from './cause';
 import { namespaceOf } from './cluster-view';
-import { type Context } from './context';
-import { type Finding } from './finding';
+import { type Context, type Finding } from './finding';
 import { english, textOf } from './texts/catalogue';
 
 const ranks = new Map(Object.keys(english.causes).map((id, rank) => [id, rank]));

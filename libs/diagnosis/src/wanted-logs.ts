@@ -1,6 +1,6 @@
 import { isPodReady } from '#pods';
 import { nameOf, namespaceOf } from './cluster-view';
-import { type Context, contextOf } from './context';
+import { type Context, contextOf } from './finding';
 import { type LogRequest, type Of, type Snapshot } from './snapshot';
 import { byAge } from './workloads';
 

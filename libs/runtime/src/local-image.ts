@@ -2,8 +2,7 @@ import { dockerArchive, type LocalImage, pauseImage, planNodeImage, thisArchitec
 import { errorMessage } from '#machinery';
 import { type DockerApi } from './docker/docker-api';
 import { type Engine } from './docker/engine';
-import { ignoreNotFound } from './docker/errors';
-import { checkProgress } from './docker/progress';
+import { checkProgress, ignoreNotFound } from './docker/errors';
 
 /** Called when the creation of an image begins; not called for existing images. */
 export type LocalImageProgress = (activity: string) => void;

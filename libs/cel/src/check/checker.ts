@@ -4,13 +4,13 @@ import {
   type CallNode,
   type FoldNode,
   type IdentNode,
+  keywords,
   type ListNode,
   type MapNode,
   type Node,
   type SelectNode,
   type StructNode,
 } from '../syntax/nodes';
-import { keywords } from '../syntax/keywords';
 import { CompilationError, type Problem } from '../syntax/problems';
 import {
   type CelType,

@@ -105,3 +105,10 @@ export function makeNode(node: WithoutDepth<Node>): Node {
   for (const part of partsOf(node as Node)) if (part.depth > depth) depth = part.depth;
   return { ...node, depth: depth + 1 };
 }
+
+/** Words that cannot be names of variables. */
+export const keywords: ReadonlySet<string> = new Set(
+  'as break const continue else false for function if import in let loop package namespace null return true var void while'.split(
+    ' ',
+  ),
+);

@@ -1,7 +1,6 @@
-import { keywords } from './keywords';
+import { type Entry, keywords, makeNode, type Node } from './nodes';
 import { unquote, unquoteBytes } from './literals';
 import { expandBinding, expandMacro } from './macros';
-import { type Entry, makeNode, type Node } from './nodes';
 import { CompilationError, type Problem } from './problems';
 import { type Token, tokenize } from './tokens';
 import { Uint } from '../values/numbers';

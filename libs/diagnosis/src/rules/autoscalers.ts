@@ -1,8 +1,7 @@
 import { findCondition } from '#machinery';
 import { formatRef, refKey, refOf } from '../cause';
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
-import { type Context } from '../context';
-import { type Finding, fromCondition, type Problem, problem } from '../finding';
+import { type Context, type Finding, fromCondition, type Problem, problem } from '../finding';
 import { likelyName } from '../near-names';
 import { type Of } from '../snapshot';
 import { byAge, type Workload } from '../workloads';

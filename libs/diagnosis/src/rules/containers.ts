@@ -1,6 +1,5 @@
 import { type ClusterView } from '../cluster-view';
-import { type Context } from '../context';
-import { type Problem, problem, quote } from '../finding';
+import { type Context, type Problem, problem, quote } from '../finding';
 import { wordsOf } from '../settings';
 import { type ContainerInPod, logCommand } from './container-in-pod';
 import { behindProbeFailure, startProblem, type Termination, terminationProblem } from './crashes';

@@ -1,8 +1,7 @@
 import { labelSelectorMatcher } from '#machinery';
 import { refOf } from '../cause';
 import { type ClusterView, namespaceOf } from '../cluster-view';
-import { type Context } from '../context';
-import { type Finding, finding, quote } from '../finding';
+import { type Context, type Finding, finding, quote } from '../finding';
 import { type AnyObject, type Of } from '../snapshot';
 
 /** Counted from `deletionTimestamp`, which for pods is the end of the grace period. */

@@ -1,8 +1,7 @@
 import { findCondition } from '#machinery';
 import { type ObjectName, type ObjectRef, refOf } from '../cause';
 import { type ClusterView } from '../cluster-view';
-import { type Context } from '../context';
-import { type Finding, finding, fromCondition, quote } from '../finding';
+import { type Context, type Finding, finding, fromCondition, quote } from '../finding';
 import { hasReadyEndpoints } from './services';
 
 /** The server behind a webhook or an aggregated API needs this long to start after it is installed. */

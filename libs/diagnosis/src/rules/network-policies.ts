@@ -1,8 +1,7 @@
 import { type Labels, labelSelectorMatcher } from '#machinery';
 import { type Field, refOf } from '../cause';
 import { type ClusterView, formatLabels, nameOf, namespaceOf } from '../cluster-view';
-import { type Context } from '../context';
-import { type Finding, finding, quote } from '../finding';
+import { type Context, type Finding, finding, quote } from '../finding';
 import { nearSelector } from '../near-names';
 import { likeliestCulprit, type Peer, peerOf, policiesBlockingDns } from '../policies';
 import { targetPortIn } from '../ports';

@@ -1,7 +1,6 @@
 import { findCondition } from '#machinery';
 import { refOf } from '../cause';
-import { type Context } from '../context';
-import { type Finding, finding, fromCondition } from '../finding';
+import { type Context, type Finding, finding, fromCondition } from '../finding';
 
 /** A new node is not ready until its network plugin runs. */
 const joiningSeconds = 60;

@@ -1,7 +1,6 @@
 import { type Backend, backendsOf } from '../backends';
 import { refOf } from '../cause';
-import { type Context } from '../context';
-import { type Finding, finding, quote } from '../finding';
+import { type Context, type Finding, finding, quote } from '../finding';
 
 interface LoggedRequest {
   readonly path: string;

@@ -1,7 +1,6 @@
 import { formatRef, type ObjectRef, refOf } from '../cause';
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
-import { type Context } from '../context';
-import { type Finding, type Problem, problem } from '../finding';
+import { type Context, type Finding, type Problem, problem } from '../finding';
 import { hintsFor, nearName } from '../near-names';
 import { wordsOf } from '../settings';
 import { type Of } from '../snapshot';

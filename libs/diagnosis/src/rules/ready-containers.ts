@@ -1,7 +1,6 @@
 import { configuredAddresses } from '../addresses';
 import { type CauseId } from '../cause';
-import { type Context } from '../context';
-import { type Problem, problem } from '../finding';
+import { type Context, type Problem, problem } from '../finding';
 import { linesSinceSuccess, networkFailureIn } from '../network-failures';
 import { type ContainerInPod, logCommand } from './container-in-pod';
 import { loggedDependencyProblem } from './dependencies';

@@ -1,7 +1,6 @@
 import { type Backend, backendsOf, type Route } from '../backends';
 import { refOf } from '../cause';
-import { type Context } from '../context';
-import { type Finding, finding, problem, quote } from '../finding';
+import { type Context, type Finding, finding, problem, quote } from '../finding';
 import { type PodRequest } from '../inspections';
 import { closedPortFinding, type Endpoint, endpointOf, type Exchange, exchangeWith } from '../observations';
 import { findServicePort } from '../ports';

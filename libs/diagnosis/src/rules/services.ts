@@ -1,8 +1,7 @@
 import { type Labels } from '#machinery';
 import { formatRef, refOf } from '../cause';
 import { type ClusterView, formatLabels, maximumHintCandidates, nameOf, namespaceOf } from '../cluster-view';
-import { type Context } from '../context';
-import { type Finding, type Problem, problem, quote } from '../finding';
+import { type Context, type Finding, type Problem, problem, quote } from '../finding';
 import { likelyName, nearSelector } from '../near-names';
 import {
   configuredPorts,

@@ -4,8 +4,7 @@ import { isReachableFrom, localPath, volumeAnnotations } from '#volumes';
 import { replicated } from '#volumes/replicated';
 import { refOf } from '../cause';
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
-import { type Context } from '../context';
-import { type Finding, type Problem, problem, quote } from '../finding';
+import { type Context, type Finding, type Problem, problem, quote } from '../finding';
 import { hintsFor, likelyName } from '../near-names';
 import { type Of } from '../snapshot';
 

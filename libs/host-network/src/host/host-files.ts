@@ -1,6 +1,7 @@
 import fs from 'node:fs/promises';
 import os from 'node:os';
 import { ignoreMissing } from '#host';
+import { type Logger } from '#telemetry';
 
 /** Access to /proc/sys and /sys, replaced in tests. Paths are absolute. */
 export interface HostFiles {
@@ -22,3 +23,18 @@ export const hostFiles: HostFiles = {
       (addresses ?? []).flatMap(({ family, address }) => (family === 'IPv4' ? [{ name, address }] : [])),
     ),
 };
+
+/** Sets a sysctl such as `net/ipv4/ip_forward`, unless it already has the value. Returns false if that fails. */
+export async function ensureSysctl(
+  { files, logger }: { readonly files: HostFiles; readonly logger: Logger },
+  name: string,
+  value: string,
+): Promise<boolean> {
+  try {
+    if ((await files.read(`/proc/sys/${name}`)) !== value) await files.write(`/proc/sys/${name}`, value);
+    return true;
+  } catch (error) {
+    logger.debug({ err: error, sysctl: name }, 'a sysctl cannot be set');
+    return false;
+  }
+}

@@ -1,8 +1,7 @@
 import { nftTableName } from '#network';
 import { ignoreMissing } from '#host';
-import { createRunCommand, type RunCommand } from '../host/command';
+import { createRunCommand, listNftTables, type RunCommand } from '../host/command';
 import { hostFiles, type HostFiles } from '../host/host-files';
-import { listNftTables } from '../host/nft-tables';
 import { StampedTables } from '../host/stamped-tables';
 import { type Pod, type Resource } from '#api';
 import { type InformerFactory } from '#controller';

@@ -1,8 +1,7 @@
 import { nftTableName } from '#network';
 import { type ProgramResult } from '#host';
 import { type Logger } from '#telemetry';
-import { type RunCommand } from '../host/command';
-import { listNftTables } from '../host/nft-tables';
+import { listNftTables, type RunCommand } from '../host/command';
 
 export interface HostFirewallOptions {
   readonly cluster: string;

@@ -8,11 +8,9 @@ import { HostFirewall } from './host-firewall';
 import { PodFlows } from './pod-flows';
 import { routeServices } from './service-route';
 import { UdpFlows } from './udp-flows';
-import { createRunCommand, type RunCommand } from '../host/command';
-import { hostFiles, type HostFiles } from '../host/host-files';
-import { listNftTables } from '../host/nft-tables';
+import { createRunCommand, listNftTables, type RunCommand } from '../host/command';
+import { ensureSysctl, hostFiles, type HostFiles } from '../host/host-files';
 import { StampedTables } from '../host/stamped-tables';
-import { ensureSysctl } from '../host/sysctl';
 import { type HostNetworkState } from './host-network-state';
 
 /** Access to the kernel's packet filter for the service proxy. */

@@ -1,10 +1,11 @@
-import { overlayDeviceName, overlayMtu, type WireGuardPlan } from '#network';
-import { ignoreMissing } from '#host';
+import { createPrivateKey, createPublicKey, randomBytes } from 'node:crypto';
+import { dirname } from 'node:path';
+import { isWireGuardKey, overlayDeviceName, overlayMtu, type WireGuardPlan } from '#network';
+import { ignoreMissing, makePrivateDirectory, readOptional, writeFileAtomically } from '#host';
+import { type Logger } from '#telemetry';
 import { createRunCommand } from '../host/command';
-import { hostFiles } from '../host/host-files';
-import { ensureSysctl } from '../host/sysctl';
+import { ensureSysctl, hostFiles } from '../host/host-files';
 import { type OverlayHostOptions, proxyArpForRemotePods, removeOverlay } from '../overlay/overlay-host';
-import { ensureKey } from './key-file';
 import { TunnelDevice } from './tunnel-device';
 import { TunnelRoutes } from './tunnel-routes';
 
@@ -58,4 +59,21 @@ export async function removeWireGuard(options: Omit<OverlayHostOptions, 'localIp
   // Without `ip` there is no overlay.
   await new TunnelDevice(overlayDeviceName(cluster), run).remove().catch(ignoreMissing);
   await new TunnelRoutes(options, run).remove().catch(ignoreMissing);
+}
+
+/** The DER bytes that precede an X25519 private key in PKCS #8 (RFC 8410). */
+const PKCS8_PREFIX = Buffer.from('302e020100300506032b656e04220420', 'hex');
+
+/** Creates the private key if its file is missing or damaged. Resolves with the public key. */
+async function ensureKey(file: string, logger: Logger): Promise<string> {
+  let text = (await readOptional(file))?.trim();
+  if (text === undefined || !isWireGuardKey(text)) {
+    if (text !== undefined) logger.warn({ file }, 'the WireGuard key is damaged: creating a new one');
+    text = randomBytes(32).toString('base64');
+    await makePrivateDirectory(dirname(file));
+    await writeFileAtomically(file, `${text}\n`);
+  }
+  const key = Buffer.concat([PKCS8_PREFIX, Buffer.from(text, 'base64')]);
+  const publicKey = createPublicKey(createPrivateKey({ key, format: 'der', type: 'pkcs8' }));
+  return publicKey.export({ format: 'der', type: 'spki' }).subarray(-32).toString('base64');
 }

@@ -1,8 +1,22 @@
+import { createHash } from 'node:crypto';
 import { dockerArchive, type LocalImage } from './docker-archive';
 import { planNodeImage } from './node-image';
-import { pauseImage } from './pause-image';
-import { thisArchitecture } from './pause-program';
+import { type Architecture, pauseCode, thisArchitecture } from './pause-program';
 import { type ImageStore } from '../image-store';
+import { staticElf } from './static-elf';
+
+/** The image of pod sandboxes, which contains only the pause program. */
+export function pauseImage(architecture: Architecture): LocalImage & { readonly key: string } {
+  const content = staticElf(architecture, pauseCode(architecture));
+  const key = `nestor.local/pause:${createHash('sha256').update(content).digest('hex').slice(0, 12)}`;
+  return {
+    key,
+    architecture,
+    tags: [key],
+    files: [{ path: '/pause', mode: 0o755, content }],
+    config: { Entrypoint: ['/pause'] },
+  };
+}
 
 /**
  * Builds `nestor.local/pause:<hash>` and `nestor.local/node:{latest,<major>}` from files of this machine unless they exist, and

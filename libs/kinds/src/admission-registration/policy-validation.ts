@@ -34,9 +34,9 @@ import {
   required,
   requiredOneOf,
   unique,
+  type Validation,
 } from '../validation/checks';
 import { validateConditions } from '../validation/conditions';
-import { type Validation } from '../validation/validation';
 import { type ExpressionScope } from './expression-types';
 import { loadExpressions, validateRule as validateRequestRule } from './webhook-validation';
 

@@ -15,8 +15,16 @@ import {
   isDns1123Subdomain,
   validateLabelSelector,
 } from '#machinery';
-import { dnsSubdomain, each, invalids, isUnset, type List, oneOf, optionalOneOf } from '../validation/checks';
-import { type Validation } from '../validation/validation';
+import {
+  dnsSubdomain,
+  each,
+  invalids,
+  isUnset,
+  type List,
+  oneOf,
+  optionalOneOf,
+  type Validation,
+} from '../validation/checks';
 import type * as expressionValidation from './expression-validation';
 
 type Webhook = DeepReadonly<MutatingWebhook | ValidatingWebhook>;

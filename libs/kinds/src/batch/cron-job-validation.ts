@@ -1,8 +1,7 @@
 import { type CronJob, type CronJobSpec } from '#api';
 import { CronScheduleError, type DeepReadonly, field, type FieldError, FieldPath, parseCronSchedule } from '#machinery';
 import { hostNameWarnings } from '../common/warnings';
-import { nonNegative, required, requiredOneOf } from '../validation/checks';
-import { type Validation } from '../validation/validation';
+import { nonNegative, required, requiredOneOf, type Validation } from '../validation/checks';
 import { newTemplateWarnings } from '../workloads/template-validation';
 import { jobSpecWarnings, validateJobSpec } from './job-validation';
 

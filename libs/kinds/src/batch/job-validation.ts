@@ -12,9 +12,8 @@ import {
 import { hostNameWarnings, warnAt } from '../common/warnings';
 import { validatePodTemplate } from '../pods/pod-validation';
 import { podTemplateWarnings } from '../pods/pod-warnings';
-import { domainPrefixedPath, immutable, nonNegative, oneOf, sameValue } from '../validation/checks';
+import { domainPrefixedPath, immutable, nonNegative, oneOf, sameValue, type Validation } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
-import { type Validation } from '../validation/validation';
 import { validateMatch } from '../workloads/template-validation';
 import { generatedLabels } from './generated-labels';
 import { validateFailurePolicy } from './job-failure-policy-validation';

@@ -10,8 +10,7 @@ import {
   JsonSyntaxError,
   parseJson,
 } from '#machinery';
-import { immutable, invalids, isUnset, sameValue } from '../validation/checks';
-import { type Validation } from '../validation/validation';
+import { immutable, invalids, isUnset, sameValue, type Validation } from '../validation/checks';
 
 /** Maximum total size of the values. With it the object still fits into an etcd request. */
 const MAXIMUM_BYTES = 1024 * 1024;

@@ -9,9 +9,8 @@ import {
   parseQuantity,
   quantityOf,
 } from '#machinery';
-import { each, invalids } from '../validation/checks';
+import { each, invalids, type Validation } from '../validation/checks';
 import { containerResourceName, mayOvercommit, resourceName } from '../validation/resources';
-import { type Validation } from '../validation/validation';
 
 const limits = FieldPath.of('spec', 'limits');
 const kinds = ['Pod', 'Container', 'PersistentVolumeClaim'];

@@ -1,7 +1,6 @@
 import { type Namespace } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath, isQualifiedName } from '#machinery';
-import { each, invalids } from '../validation/checks';
-import { type Validation } from '../validation/validation';
+import { each, invalids, type Validation } from '../validation/checks';
 
 const finalizers = FieldPath.of('spec', 'finalizers');
 const standardFinalizers = ['kubernetes', 'foregroundDeletion', 'orphan'];

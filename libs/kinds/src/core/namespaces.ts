@@ -1,5 +1,5 @@
 import { type Namespace, resources } from '#api';
-import { nameIsDnsLabel } from '../common/name-rules';
+import { nameIsDnsLabel } from '../validation/checks';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { type ResourceStrategy } from '../strategy';
 import { namespaceValidation, validateFinalizers, validatePhase } from './namespace-validation';

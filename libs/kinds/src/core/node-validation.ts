@@ -10,10 +10,9 @@ import {
 } from '#machinery';
 import { cidr, cidrWarnings } from '../validation/address-forms';
 import { isCidr, isIpv6 } from '../validation/addresses';
-import { each, invalids, isUnset, oneOf, positive, unique } from '../validation/checks';
+import { each, invalids, isUnset, oneOf, positive, unique, type Validation } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
 import { resourceQuantity } from '../validation/resources';
-import { type Validation } from '../validation/validation';
 
 const spec = FieldPath.of('spec');
 const status = FieldPath.of('status');

@@ -1,8 +1,7 @@
 import { type ResourceQuota, type ResourceQuotaSpec, type ScopedResourceSelectorRequirement } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
-import { count, sameValue } from '../validation/checks';
+import { count, sameValue, type Validation } from '../validation/checks';
 import { countedResources, resourceName, resourceQuantity } from '../validation/resources';
-import { type Validation } from '../validation/validation';
 
 const spec = FieldPath.of('spec');
 

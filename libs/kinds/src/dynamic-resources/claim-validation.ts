@@ -20,9 +20,9 @@ import {
   optionalOneOf,
   requiredOneOf,
   sameValue,
+  type Validation,
 } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
-import { type Validation } from '../validation/validation';
 import {
   limited,
   limitedSet,

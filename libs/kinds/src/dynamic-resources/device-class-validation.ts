@@ -1,8 +1,7 @@
 import { type DeviceClass } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
-import { sameValue } from '../validation/checks';
+import { sameValue, type Validation } from '../validation/checks';
 import { isExtended } from '../validation/resources';
-import { type Validation } from '../validation/validation';
 import { limited, MAXIMUM_LIST, validateConfiguration, validateSelectors } from './device-checks';
 
 const spec = FieldPath.of('spec');

@@ -12,8 +12,8 @@ import {
   isUnset,
   required,
   requiredOneOf,
+  type Validation,
 } from '../validation/checks';
-import { type Validation } from '../validation/validation';
 import {
   limited,
   limitedSet,

@@ -8,8 +8,7 @@ import {
   isPathSegmentName,
   isValidPortNumber,
 } from '#machinery';
-import { dnsSubdomain, invalids, isUnset, oneOf, required } from '../validation/checks';
-import { type Validation } from '../validation/validation';
+import { dnsSubdomain, invalids, isUnset, oneOf, required, type Validation } from '../validation/checks';
 
 const spec = FieldPath.of('spec');
 

@@ -1,7 +1,6 @@
 import { type FlowSchema } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
-import { dnsSubdomain, each, isUnset } from '../validation/checks';
-import { type Validation } from '../validation/validation';
+import { dnsSubdomain, each, isUnset, type Validation } from '../validation/checks';
 import { validateResourceRule, validateSubject, validateUrlRule } from './policy-rule-validation';
 
 const spec = FieldPath.of('spec');

@@ -1,7 +1,6 @@
 import { type LimitResponse, type PriorityLevelConfiguration, type QueuingConfiguration } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
-import { inRange, isUnset, oneOf } from '../validation/checks';
-import { type Validation } from '../validation/validation';
+import { inRange, isUnset, oneOf, type Validation } from '../validation/checks';
 
 const spec = FieldPath.of('spec');
 const MAXIMUM_QUEUES = 10_000_000;

@@ -2,9 +2,8 @@ import { type IPAddress, type ServiceCIDR } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath, isPathSegmentName } from '#machinery';
 import { canonicalCidr } from '../validation/address-forms';
 import { isCidr, isIpv6 } from '../validation/addresses';
-import { dnsSubdomain, each, immutable, invalids } from '../validation/checks';
+import { dnsSubdomain, each, immutable, invalids, type Validation } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
-import { type Validation } from '../validation/validation';
 
 const spec = FieldPath.of('spec');
 const cidrs = spec.child('cidrs');

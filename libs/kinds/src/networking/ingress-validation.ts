@@ -27,8 +27,8 @@ import {
   invalids,
   isUnset,
   oneOf,
+  type Validation,
 } from '../validation/checks';
-import { type Validation } from '../validation/validation';
 
 const spec = FieldPath.of('spec');
 

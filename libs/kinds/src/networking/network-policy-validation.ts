@@ -10,8 +10,7 @@ import {
 } from '#machinery';
 import { cidr, cidrWarnings } from '../validation/address-forms';
 import { isCidr, isStrictSubset } from '../validation/addresses';
-import { each, invalids, type List, oneOf, optionalOneOf } from '../validation/checks';
-import { type Validation } from '../validation/validation';
+import { each, invalids, type List, oneOf, optionalOneOf, type Validation } from '../validation/checks';
 
 const spec = FieldPath.of('spec');
 

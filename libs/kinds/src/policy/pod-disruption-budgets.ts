@@ -1,14 +1,24 @@
 import { type PodDisruptionBudget, resources } from '#api';
-import { isPathSegmentName } from '#machinery';
+import {
+  type DeepReadonly,
+  field,
+  type FieldError,
+  FieldPath,
+  isPathSegmentName,
+  validateLabelSelector,
+} from '#machinery';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { type ResourceStrategy } from '../strategy';
-import { podDisruptionBudgetValidation, validateBudgetStatus } from './pod-disruption-budget-validation';
+import { nonNegative, optionalOneOf } from '../validation/checks';
+import { validateConditions } from '../validation/conditions';
+import { atMostAll, validateIntOrPercent } from '../workloads/int-or-percent-validation';
 
 const NOT_GIVEN = 'N/A';
 
 export const podDisruptionBudgets: ResourceStrategy<PodDisruptionBudget> = {
   resource: resources.podDisruptionBudgets,
-  ...podDisruptionBudgetValidation,
+  validateCreate: validateBudget,
+  validateUpdate: validateBudget,
   nameRule: (name) => isPathSegmentName(name),
   subresources: { status: { validateUpdate: validateBudgetStatus } },
   allowUnconditionalUpdate: false,
@@ -33,3 +43,30 @@ export const podDisruptionBudgets: ResourceStrategy<PodDisruptionBudget> = {
     ageColumn,
   ]),
 };
+
+function validateBudget({ spec: own = {} }: DeepReadonly<PodDisruptionBudget>): FieldError[] {
+  const spec = FieldPath.of('spec');
+  const { minAvailable, maxUnavailable } = own;
+  const errors: FieldError[] = [];
+  if (minAvailable !== undefined && maxUnavailable !== undefined) {
+    errors.push(field.invalid(spec, own, 'minAvailable and maxUnavailable cannot be both set'));
+  }
+  for (const name of ['minAvailable', 'maxUnavailable'] as const) {
+    errors.push(...validateIntOrPercent(own[name], spec.child(name)), ...atMostAll(own[name], spec.child(name)));
+  }
+  const policies = ['AlwaysAllow', 'IfHealthyBudget'];
+  return [
+    ...errors,
+    ...validateLabelSelector(own.selector, spec.child('selector')),
+    ...optionalOneOf(own.unhealthyPodEvictionPolicy, policies, spec.child('unhealthyPodEvictionPolicy')),
+  ];
+}
+
+function validateBudgetStatus({ status }: DeepReadonly<PodDisruptionBudget>): FieldError[] {
+  const path = FieldPath.of('status');
+  const counters = ['disruptionsAllowed', 'currentHealthy', 'desiredHealthy', 'expectedPods'] as const;
+  return [
+    ...validateConditions(status?.conditions, path.child('conditions')),
+    ...counters.flatMap((name) => nonNegative(status?.[name], path.child(name))),
+  ];
+}

@@ -16,9 +16,8 @@ import {
   isPathSegmentName,
   validateLabelSelector,
 } from '#machinery';
-import { dnsSubdomain, each, invalids, isUnset, type List, sameValue } from '../validation/checks';
+import { dnsSubdomain, each, invalids, isUnset, type List, sameValue, type Validation } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
-import { type Validation } from '../validation/validation';
 
 const rulesPath = FieldPath.of('rules');
 const roleRefPath = FieldPath.of('roleRef');

@@ -1,11 +1,10 @@
 import { type Lease, type PriorityClass, type RuntimeClass } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath, validateLabels } from '#machinery';
 import { validateTolerations } from '../pods/scheduling-validation';
-import { dnsLabel, each, immutable, optionalOneOf, unique } from '../validation/checks';
+import { dnsLabel, each, immutable, optionalOneOf, unique, type Validation } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
 import { resourceRequirements } from '../validation/resources';
 import { nodeLabelWarnings } from '../common/warnings';
-import { type Validation } from '../validation/validation';
 
 const MAXIMUM_USER_PRIORITY = 1_000_000_000;
 /** Built-in classes, whose values are above the maximum for users. */

@@ -22,8 +22,8 @@ import {
   oneOf,
   qualifiedName,
   requiredOneOf,
+  type Validation,
 } from '../validation/checks';
-import { type Validation } from '../validation/validation';
 
 const protocols = ['SCTP', 'TCP', 'UDP'];
 

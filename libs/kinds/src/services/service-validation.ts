@@ -10,9 +10,8 @@ import {
 } from '#machinery';
 import { address, cidr } from '../validation/address-forms';
 import { nonSpecialAddress, portNumberOrName } from '../validation/addresses';
-import { dnsLabel, dnsSubdomain, each, invalids, requiredOneOf } from '../validation/checks';
+import { dnsLabel, dnsSubdomain, each, invalids, requiredOneOf, type Validation } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
-import { type Validation } from '../validation/validation';
 import { validateClusterAddresses } from './cluster-address-validation';
 import { validateTraffic } from './service-traffic-validation';
 import { validateServiceUpdate } from './service-update-validation';

@@ -1,5 +1,5 @@
 import { type Service, type ServiceSpec, resources } from '#api';
-import { nameIsDnsLabel } from '../common/name-rules';
+import { nameIsDnsLabel } from '../validation/checks';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { NONE, labelsText } from '../common/text';
 import { type ResourceStrategy } from '../strategy';

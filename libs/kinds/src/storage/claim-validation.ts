@@ -9,12 +9,11 @@ import {
   parseQuantity,
 } from '#machinery';
 import { validateClaimSpec } from '../pods/claim-spec-validation';
-import { immutable, oneOf, qualifiedName, sameValue } from '../validation/checks';
+import { immutable, oneOf, qualifiedName, sameValue, type Validation } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
 import { isNative } from '../validation/resources';
 import { unifiedDiff } from '../validation/unified-diff';
 import { fractionWarnings, volumeAnnotationWarnings } from '../common/warnings';
-import { type Validation } from '../validation/validation';
 
 const spec = FieldPath.of('spec');
 

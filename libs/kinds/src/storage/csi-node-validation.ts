@@ -1,9 +1,8 @@
 import { type CSINode, type CSINodeDriver } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
 import { validateDriverName } from '../pods/volume-parts-validation';
-import { each, isUnset, nonNegative, qualifiedName, sameValue } from '../validation/checks';
+import { each, isUnset, nonNegative, qualifiedName, sameValue, type Validation } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
-import { type Validation } from '../validation/validation';
 
 const drivers = FieldPath.of('spec').child('drivers');
 const MAXIMUM_NODE_ID_BYTES = 256;

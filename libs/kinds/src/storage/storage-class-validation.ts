@@ -29,9 +29,9 @@ import {
   optionalOneOf,
   qualifiedName,
   sameValue,
+  type Validation,
 } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
-import { type Validation } from '../validation/validation';
 
 const at = (name: string): FieldPath => FieldPath.of(name);
 const spec = FieldPath.of('spec');

@@ -16,10 +16,10 @@ import {
   optionalOneOf,
   required,
   sameValue,
+  type Validation,
 } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
 import { unifiedDiff } from '../validation/unified-diff';
-import { type Validation } from '../validation/validation';
 
 const spec = FieldPath.of('spec');
 type Spec = DeepReadonly<PersistentVolumeSpec>;

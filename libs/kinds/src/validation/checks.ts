@@ -9,11 +9,20 @@ import {
   isDns1123Subdomain,
   isQualifiedName,
   jsonEquals,
+  type KubernetesObject,
+  maskTrailingDash,
   parseQuantity,
   zeroQuantity,
 } from '#machinery';
+import { type NameRule, type ResourceStrategy } from '../strategy';
 
 /** Checks that many kinds share. Each returns its errors, with upstream's texts. */
+
+/** The validation methods of a strategy, to be spread into it. */
+export type Validation<T extends KubernetesObject> = Pick<
+  ResourceStrategy<T>,
+  'validateFirst' | 'validateCreate' | 'validateUpdate' | 'warningsOnCreate' | 'warningsOnUpdate'
+>;
 
 export type List<T> = readonly T[] | null | undefined;
 
@@ -97,6 +106,9 @@ function isNothing(value: unknown): boolean {
   if (value === undefined || value === null) return true;
   return Array.isArray(value) ? value.length === 0 : typeof value === 'object' && Object.keys(value).length === 0;
 }
+
+/** `NameIsDNSLabel`, for names that become host names or parts of them. */
+export const nameIsDnsLabel: NameRule = (name, prefix) => isDns1123Label(prefix ? maskTrailingDash(name) : name);
 
 export function dnsLabel(value: string, path: FieldPath): FieldError[] {
   return invalids(isDns1123Label(value), path, value);

@@ -1,9 +1,8 @@
 import { type DaemonSet, type DaemonSetUpdateStrategy } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
 import { podTemplateWarnings } from '../pods/pod-warnings';
-import { immutable, nonNegative } from '../validation/checks';
+import { immutable, nonNegative, type Validation } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
-import { type Validation } from '../validation/validation';
 import { amountOf, atMostAll, validateIntOrPercent } from './int-or-percent-validation';
 import {
   newTemplateWarnings,

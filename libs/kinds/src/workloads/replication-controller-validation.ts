@@ -3,8 +3,7 @@ import { type DeepReadonly, field, type FieldError, FieldPath, labelsMatcher } f
 import { hostNameWarnings } from '../common/warnings';
 import { validatePodTemplate } from '../pods/pod-validation';
 import { podTemplateWarnings } from '../pods/pod-warnings';
-import { nonNegative } from '../validation/checks';
-import { type Validation } from '../validation/validation';
+import { nonNegative, type Validation } from '../validation/checks';
 import { newTemplateWarnings, validateLongRunning, validateMatch } from './template-validation';
 
 const spec = FieldPath.of('spec');

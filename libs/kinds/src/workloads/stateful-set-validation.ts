@@ -4,9 +4,8 @@ import { fractionWarnings } from '../common/warnings';
 import { validateClaimSpec } from '../pods/claim-spec-validation';
 import { validateTemplateMetadata } from '../pods/pod-validation';
 import { podTemplateWarnings } from '../pods/pod-warnings';
-import { dnsLabel, each, isUnset, nonNegative, oneOf, sameValue } from '../validation/checks';
+import { dnsLabel, each, isUnset, nonNegative, oneOf, sameValue, type Validation } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
-import { type Validation } from '../validation/validation';
 import { atMostAll, validateIntOrPercent } from './int-or-percent-validation';
 import {
   newTemplateWarnings,

@@ -1,5 +1,5 @@
 import { type PersistentVolumeClaim, type StatefulSet, resources } from '#api';
-import { nameIsDnsLabel } from '../common/name-rules';
+import { nameIsDnsLabel } from '../validation/checks';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { setPodTemplateDefaults } from '../pods/pod-defaults';
 import { setClaimDefaults } from '../storage/persistent-volume-claims';

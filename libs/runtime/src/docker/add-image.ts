@@ -4,8 +4,7 @@ import { encodeHeader, endOfArchive, packFile, paddingAfter } from '#images/tar'
 import { unlessAborted } from '#machinery';
 import { streamLines } from '#host';
 import { type Engine } from './engine';
-import { ignoreNotFound } from './errors';
-import { checkProgress } from './progress';
+import { checkProgress, ignoreNotFound } from './errors';
 
 /** How many of a repository's images are compared with a new one. The engine lists the newest first. */
 const MAX_COMPARED = 50;

@@ -5,7 +5,7 @@ import { findSystemProgram, streamLines, tryProgram } from '#host';
 import { exists, load } from '../local-image';
 import { type DockerApi } from './docker-api';
 import { type Engine } from './engine';
-import { checkProgress } from './progress';
+import { checkProgress } from './errors';
 import { ignoreConflicts } from './purge-cluster';
 
 export interface ClusterImageOptions {

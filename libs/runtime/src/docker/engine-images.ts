@@ -5,7 +5,7 @@ import { streamLines } from '#host';
 import { type DockerApi } from './docker-api';
 import { Engine } from './engine';
 import { ImageStore } from './image-store';
-import { checkProgress } from './progress';
+import { checkProgress } from './errors';
 
 /** How an engine reaches registries, as `docker info` shows it. */
 export interface EngineRegistryAccess {

@@ -3,8 +3,7 @@ import { type ImageCredentials, type ImageStatus, normalizeImage } from '#images
 import { type Clock, type Timer } from '#machinery';
 import { RuntimeError } from '../container-runtime';
 import { type Engine } from './engine';
-import { ignoreNotFound, toPullError } from './errors';
-import { checkProgress } from './progress';
+import { checkProgress, ignoreNotFound, toPullError } from './errors';
 
 /** A pull without progress for this long is cancelled, as in the dockershim. */
 const stallMs = 60_000;

@@ -1,5 +1,4 @@
-import { type HostFiles } from '../../host/host-files';
-import { ensureSysctl } from '../../host/sysctl';
+import { ensureSysctl, type HostFiles } from '../../host/host-files';
 import { type HostNetworkState } from '../host-network-state';
 import { routeServices, type ServiceRouteOptions } from '../service-route';
 
