@@ -17,7 +17,6 @@ export interface Meter {
 }
 
 export interface Expression {
-  readonly source: string;
   /** @throws ExpressionError, with the reason in the words of upstream: `no such key: min` */
   evaluate(variables: Variables, meter?: Meter): unknown;
   /** Whether the expression refers to a variable. */
@@ -72,7 +71,6 @@ function compile(source: string, variables: readonly string[]): Expression {
   });
   const functions = allFunctions();
   return {
-    source,
     uses: (variable) => expression.uses(variable),
     evaluate(values, meter) {
       const evaluation = new Evaluation(functions, values, maximumCost);

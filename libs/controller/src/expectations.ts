@@ -1,5 +1,8 @@
 import { type Clock, getOrCreate } from '#machinery';
 
+/** After this time expectations count as satisfied, as upstream. */
+const ttlMs = 300_000;
+
 interface Expectation {
   revision: number;
   readonly deleting: Set<string>;
@@ -21,11 +24,7 @@ export interface CacheView {
 export class Expectations {
   private readonly byKey = new Map<string, Expectation>();
 
-  /** @param ttlMs after this time expectations count as satisfied. Default five minutes, as upstream */
-  constructor(
-    private readonly clock: Clock,
-    private readonly ttlMs = 300_000,
-  ) {}
+  constructor(private readonly clock: Clock) {}
 
   /** An object was written. @param resourceVersion from the API's response */
   wrote(key: string, resourceVersion: string | undefined): void {
@@ -49,7 +48,7 @@ export class Expectations {
     if (expectation === undefined) return true;
     for (const uid of expectation.deleting) if (cache.isGone?.(uid)) expectation.deleting.delete(uid);
     const isSatisfied = expectation.revision <= cache.revision && expectation.deleting.size === 0;
-    if (!isSatisfied && this.clock.monotonic() - expectation.since < this.ttlMs) return false;
+    if (!isSatisfied && this.clock.monotonic() - expectation.since < ttlMs) return false;
     this.byKey.delete(key);
     return true;
   }

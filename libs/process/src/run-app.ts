@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { type Clock, type Timer, errorMessage } from '#machinery';
+import { type Clock, errorMessage, getOrCreate, type Timer } from '#machinery';
 import { type RenewedKeyPair } from '#pki';
 import {
   addHandleGauges,
@@ -201,15 +201,12 @@ class Life {
     const [certificatePem, keyPem] = [settings[certificate], settings[key]];
     if (!certificateFile || !keyFile || typeof certificatePem !== 'string' || typeof keyPem !== 'string')
       return undefined;
-    const name = `${certificateFile} ${keyFile}`;
-    let pair = this.keyPairs.get(name);
-    if (pair === undefined) {
+    return getOrCreate(this.keyPairs, `${certificateFile} ${keyFile}`, () => {
       const initial = { certificatePem, keyPem };
       const files = new KeyPairFiles({ certificateFile, keyFile, initial, clock, logger: this.logger });
       this.components.push(files);
-      this.keyPairs.set(name, (pair = files.pair));
-    }
-    return pair;
+      return files.pair;
+    });
   }
 
   private signalled(signal: string): void {

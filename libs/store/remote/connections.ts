@@ -1,4 +1,4 @@
-import { type Clock, type Timer } from '#machinery';
+import { type Timer } from '#machinery';
 import { storeErrors } from '../src/errors';
 import { type ConnectStoreOptions } from '../src/connect-options';
 import { Connection } from './connection';
@@ -13,7 +13,6 @@ export class Connections {
   private all: readonly Connection[];
   private reading: Timer | undefined;
   private isClosed = false;
-  private readonly clock: Clock;
   private readonly waiters = new Set<() => void>();
 
   /** @throws StoreError `invalid-argument` */
@@ -21,9 +20,8 @@ export class Connections {
     private readonly options: ConnectStoreOptions,
     private readonly keepAliveMs: number,
   ) {
-    const { endpoints, clock } = options;
+    const { endpoints } = options;
     if (endpoints.length === 0) throw storeErrors.invalid('a store needs at least one endpoint');
-    this.clock = clock;
     this.all = endpoints.map((endpoint) => this.open(endpoint));
     this.followEndpoints();
   }
@@ -39,7 +37,7 @@ export class Connections {
 
   /** Marks an endpoint as failed, so that others are preferred. */
   failed(connection: Connection): void {
-    connection.failedAt = this.clock.monotonic();
+    connection.failedAt = this.options.clock.monotonic();
   }
 
   close(): void {
@@ -49,7 +47,7 @@ export class Connections {
   }
 
   private open(endpoint: string): Connection {
-    return new Connection(endpoint, this.options.tls, this.clock, this.keepAliveMs, () => this.wakeWaiters());
+    return new Connection(endpoint, this.options.tls, this.options.clock, this.keepAliveMs, () => this.wakeWaiters());
   }
 
   private wakeWaiters(): void {
@@ -59,7 +57,7 @@ export class Connections {
   private followEndpoints(): void {
     const { readEndpoints, logger } = this.options;
     if (readEndpoints === undefined || this.isClosed) return;
-    this.reading = this.clock.setTimer(READ_ENDPOINTS_MS, () => {
+    this.reading = this.options.clock.setTimer(READ_ENDPOINTS_MS, () => {
       void readEndpoints()
         .then((endpoints) => this.replaceEndpoints(endpoints))
         .catch((error: unknown) => logger.warn({ err: error }, 'cannot update the endpoints of the store'))
@@ -107,7 +105,7 @@ export class Connections {
         end();
         reject(signal.reason as Error);
       };
-      const timer = this.clock.setTimer(timeoutMs, () => {
+      const timer = this.options.clock.setTimer(timeoutMs, () => {
         end();
         reject(storeErrors.unreachable(this.all.map(({ endpoint }) => endpoint)));
       });

@@ -50,7 +50,7 @@ const patchMedia: readonly string[] = [
   'application/apply-patch+yaml',
 ];
 
-const meta = (kind: string): string => `${metaPackage}.${kind}`;
+export const meta = (kind: string): string => `${metaPackage}.${kind}`;
 
 /** The definition name of a kind. Custom resources have their group in reverse, as upstream: `com.example.v1.Widget`. */
 export function openApiDefinitionName({ group, version, kind }: GroupVersionKind): string {

@@ -1,8 +1,7 @@
 import { groupBy } from '#machinery';
 import { groupResources } from '../group-order';
 import { groupVersionPath, type ResourceDefinition, formatGroupVersion } from '../resource';
-import { metaPackage } from '../schemas';
-import { type HttpMethod, type Operation, groupIdentifier, groupTag } from './operations';
+import { type Operation, groupIdentifier, groupTag, meta } from './operations';
 import { type Parameter } from './parameters';
 
 /** One path with its operations. `shared` has the parameters of all operations. */
@@ -47,7 +46,6 @@ function sortParameters(parameters: readonly Parameter[]): Parameter[] {
 /** A GET operation without a resource, such as discovery and version. */
 export interface PlainPath {
   readonly path: string;
-  readonly method: Extract<HttpMethod, 'get'>;
   readonly operationId: string;
   readonly description: string;
   readonly tag: string;
@@ -57,13 +55,11 @@ export interface PlainPath {
 }
 
 const documentMedia: readonly string[] = ['application/json', 'application/yaml'];
-const meta = (kind: string): string => `${metaPackage}.${kind}`;
 
 /** `/apis/<group>/<version>/`. */
 export function resourceListPath(group: string, version: string): PlainPath {
   return {
     path: `${groupVersionPath(group, version)}/`,
-    method: 'get',
     operationId: `get${groupIdentifier(group)}${version.charAt(0).toUpperCase()}${version.slice(1)}APIResources`,
     description: 'get available resources',
     tag: `${groupTag(group)}_${version}`,
@@ -77,7 +73,6 @@ export function groupPath(group: string): PlainPath {
   return group === ''
     ? {
         path: '/api/',
-        method: 'get',
         operationId: 'getCoreAPIVersions',
         description: 'get available API versions',
         tag: 'core',
@@ -86,7 +81,6 @@ export function groupPath(group: string): PlainPath {
       }
     : {
         path: `/apis/${group}/`,
-        method: 'get',
         operationId: `get${groupIdentifier(group)}APIGroup`,
         description: 'get information of a group',
         tag: groupTag(group),
@@ -97,7 +91,6 @@ export function groupPath(group: string): PlainPath {
 
 export const groupListPath: PlainPath = {
   path: '/apis/',
-  method: 'get',
   operationId: 'getAPIVersions',
   description: 'get available API versions',
   tag: 'apis',
@@ -107,7 +100,6 @@ export const groupListPath: PlainPath = {
 
 export const versionPath: PlainPath = {
   path: '/version/',
-  method: 'get',
   operationId: 'getCodeVersion',
   description: 'get the version information for this server',
   tag: 'version',
@@ -117,7 +109,6 @@ export const versionPath: PlainPath = {
 
 export const issuerPath: PlainPath = {
   path: '/.well-known/openid-configuration/',
-  method: 'get',
   operationId: 'getServiceAccountIssuerOpenIDConfiguration',
   description: "get service account issuer OpenID configuration, also known as the 'OIDC discovery doc'",
   tag: 'WellKnown',
@@ -126,7 +117,6 @@ export const issuerPath: PlainPath = {
 
 export const keySetPath: PlainPath = {
   path: '/openid/v1/jwks/',
-  method: 'get',
   operationId: 'getServiceAccountIssuerOpenIDKeyset',
   description: 'get service account issuer OpenID JSON Web Key Set (contains public token verification keys)',
   tag: 'openid',

@@ -1,3 +1,4 @@
+import { appendTo } from '#machinery';
 import { type CelType, parseType, splitTypes } from '../values/types';
 import { Extension, isMap, Optional, typeName } from '../values/values';
 
@@ -41,9 +42,7 @@ export class Functions {
       accepts: (values) => values.length === tests.length && tests.every((test, index) => test(values[index])),
       evaluate,
     };
-    const known = this.byName.get(name);
-    if (known === undefined) this.byName.set(name, [overload]);
-    else known.push(overload);
+    appendTo(this.byName, name, overload);
     return this;
   }
 

@@ -7,7 +7,7 @@ import {
   runReconciler,
   WorkQueue,
 } from '#controller';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, getOrCreate } from '#machinery';
 import { type IpFamily, isIngressSlice, type NftTable, renderNft, renderNftChange } from '#network';
 import { podAddressOf } from '#pods';
 import {
@@ -97,12 +97,11 @@ export class PolicyEnforcer {
     this.starting.set(uid, { ...pod, status: { ...pod.status, phase: 'Pending', podIP: ip, podIPs } });
     this.request(0);
     if (this.compiled?.get('IPv4')?.selects(pod) === false) return;
-    let waiter = this.waiters.get(uid);
-    if (waiter === undefined) {
+    const waiter = getOrCreate(this.waiters, uid, () => {
       let resolve = (): void => undefined;
       const applied = new Promise<void>((done) => (resolve = done));
-      this.waiters.set(uid, (waiter = { applied, resolve }));
-    }
+      return { applied, resolve };
+    });
     await waiter.applied;
   }
 

@@ -1,4 +1,4 @@
-import { type LabelMatcher, type Labels } from '#machinery';
+import { appendTo, type LabelMatcher, type Labels } from '#machinery';
 
 /** Finds the values whose selectors match an object's labels, without trying most of the other selectors. */
 export class SelectorIndex<T> {
@@ -8,14 +8,8 @@ export class SelectorIndex<T> {
 
   add(matcher: LabelMatcher, value: T): void {
     const required = matcher.requirements.find(({ operator, values }) => operator === '=' && values.length === 1);
-    if (required === undefined) {
-      this.others.push({ matcher, value });
-      return;
-    }
-    const label = `${required.key}=${required.values[0]}`;
-    const bucket = this.byLabel.get(label);
-    if (bucket === undefined) this.byLabel.set(label, [{ matcher, value }]);
-    else bucket.push({ matcher, value });
+    if (required === undefined) this.others.push({ matcher, value });
+    else appendTo(this.byLabel, `${required.key}=${required.values[0]}`, { matcher, value });
   }
 
   /** In no particular order. */

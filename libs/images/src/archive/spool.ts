@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { decompress } from '../layers/decompress';
+import { counted, decompress } from '../layers/decompress';
 import { type ImageLimits } from '../options';
 import { ContentError } from '../registry/registry-error';
 import { readTar } from '../tar/tar-reader';
@@ -97,18 +97,6 @@ export async function store(file: string, content: AsyncIterable<Buffer>): Promi
     await handle.close();
   }
   return { path: file, digest: `sha256:${hash.digest('hex')}`, size };
-}
-
-export async function* counted(
-  source: AsyncIterable<Buffer>,
-  progress: (bytes: number) => void,
-): AsyncGenerator<Buffer, void, undefined> {
-  let bytes = 0;
-  for await (const chunk of source) {
-    bytes += chunk.length;
-    progress(bytes);
-    yield chunk;
-  }
 }
 
 function normalize(name: string): string {

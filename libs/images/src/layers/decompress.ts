@@ -51,3 +51,15 @@ async function* rejoin(start: Buffer, chunks: AsyncIterator<Buffer>): AsyncGener
     await chunks.return?.();
   }
 }
+
+export async function* counted(
+  source: AsyncIterable<Buffer>,
+  progress: (bytes: number) => void,
+): AsyncGenerator<Buffer, void, undefined> {
+  let bytes = 0;
+  for await (const chunk of source) {
+    bytes += chunk.length;
+    progress(bytes);
+    yield chunk;
+  }
+}

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type ImageLimits } from '../options';
 import { readTar } from '../tar/tar-reader';
-import { decompress, readBlob } from './decompress';
+import { counted, decompress, readBlob } from './decompress';
 import { UnsafeLayerError } from './layer-tree';
 import { type LayerWriter } from './layer-writer';
 
@@ -24,17 +24,9 @@ export interface UnpackOptions {
 export async function unpack(path: string, writer: LayerWriter, options: UnpackOptions): Promise<Unpacked> {
   const { limits, signal, progress } = options;
   const hash = createHash('sha256');
-  let packed = 0;
   let unpacked = 0;
-  async function* counted(): AsyncGenerator<Buffer> {
-    for await (const chunk of readBlob(path, signal)) {
-      packed += chunk.length;
-      progress(packed);
-      yield chunk;
-    }
-  }
   async function* hashed(): AsyncGenerator<Buffer> {
-    for await (const chunk of decompress(counted())) {
+    for await (const chunk of decompress(counted(readBlob(path, signal), progress))) {
       unpacked += chunk.length;
       if (unpacked > limits.layerBytes) throw tooLarge(limits);
       hash.update(chunk);

@@ -1,6 +1,6 @@
 import { type Job, type JobStatus } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
-import { each, nonNegative, sameValue } from '../validation/checks';
+import { each, nonNegative, sameValue, unique } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
 import { firstCommonIndex, invalidIndexes } from './completion-indexes';
 
@@ -54,6 +54,14 @@ const path = FieldPath.of('status');
 
 const invalidConditions = (text: string): FieldError => field.invalid(path.child('conditions'), field.omitted, text);
 
+function invalidField(status: StatusView, name: keyof JobStatus, text: string): FieldError {
+  return field.invalid(path.child(name), status[name], text);
+}
+
+function malformedIndexes({ spec, status }: JobState, name: 'completedIndexes' | 'failedIndexes'): FieldError {
+  return invalidField(status, name, `error parsing ${name}: ${formatError(spec.completions, status[name])}`);
+}
+
 /** Errors are reported in this order. */
 const rules: readonly Rule[] = [
   {
@@ -70,11 +78,7 @@ const rules: readonly Rule[] = [
     about: ['Complete', 'completionTime'],
     isBroken: ({ is, status }) => status.completionTime !== undefined && !is('Complete'),
     error: ({ status }) =>
-      field.invalid(
-        path.child('completionTime'),
-        status.completionTime,
-        'cannot set completionTime when there is no Complete=True condition',
-      ),
+      invalidField(status, 'completionTime', 'cannot set completionTime when there is no Complete=True condition'),
   },
   {
     about: ['Complete', 'completionTime'],
@@ -84,8 +88,7 @@ const rules: readonly Rule[] = [
   {
     about: ['startTime', 'completionTime'],
     isBroken: ({ status }) => Date.parse(status.completionTime ?? '') < Date.parse(status.startTime ?? ''),
-    error: ({ status }) =>
-      field.invalid(path.child('completionTime'), status.completionTime, 'must be equal to or after `startTime`'),
+    error: ({ status }) => invalidField(status, 'completionTime', 'must be equal to or after `startTime`'),
   },
   {
     about: ['Failed', 'failedIndexes'],
@@ -100,7 +103,7 @@ const rules: readonly Rule[] = [
   {
     about: ['finished', 'active'],
     isBroken: (facts) => facts.isFinished && (facts.status.active ?? 0) > 0,
-    error: ({ status }) => field.invalid(path.child('active'), status.active, 'active>0 is invalid for finished job'),
+    error: ({ status }) => invalidField(status, 'active', 'active>0 is invalid for finished job'),
   },
   {
     about: ['finished', 'startTime'],
@@ -126,31 +129,21 @@ const rules: readonly Rule[] = [
   {
     about: ['completedIndexes'],
     isBroken: ({ spec, status }) => formatError(spec.completions, status.completedIndexes) !== undefined,
-    error: ({ spec, status: { completedIndexes } }) =>
-      field.invalid(
-        path.child('completedIndexes'),
-        completedIndexes,
-        `error parsing completedIndexes: ${formatError(spec.completions, completedIndexes)}`,
-      ),
+    error: (facts) => malformedIndexes(facts, 'completedIndexes'),
   },
   {
     about: ['failedIndexes'],
     isBroken: ({ spec, status }) =>
       spec.backoffLimitPerIndex !== undefined && formatError(spec.completions, status.failedIndexes) !== undefined,
-    error: ({ spec, status: { failedIndexes } }) =>
-      field.invalid(
-        path.child('failedIndexes'),
-        failedIndexes,
-        `error parsing failedIndexes: ${formatError(spec.completions, failedIndexes)}`,
-      ),
+    error: (facts) => malformedIndexes(facts, 'failedIndexes'),
   },
   {
     about: ['completedIndexes'],
     isBroken: ({ spec, status }) => (status.completedIndexes ?? '') !== '' && spec.completionMode !== 'Indexed',
     error: ({ status }) =>
-      field.invalid(
-        path.child('completedIndexes'),
-        status.completedIndexes,
+      invalidField(
+        status,
+        'completedIndexes',
         'cannot set non-empty completedIndexes when non-indexed completion mode',
       ),
   },
@@ -158,32 +151,27 @@ const rules: readonly Rule[] = [
     about: ['failedIndexes'],
     isBroken: ({ spec, status }) => status.failedIndexes !== undefined && spec.backoffLimitPerIndex === undefined,
     error: ({ status }) =>
-      field.invalid(
-        path.child('failedIndexes'),
-        status.failedIndexes,
-        'cannot set non-null failedIndexes when backoffLimitPerIndex is null',
-      ),
+      invalidField(status, 'failedIndexes', 'cannot set non-null failedIndexes when backoffLimitPerIndex is null'),
   },
   {
     about: ['completedIndexes', 'failedIndexes'],
     isBroken: (facts) => commonIndex(facts) !== undefined,
     error: (facts) =>
-      field.invalid(
-        path.child('failedIndexes'),
-        facts.status.failedIndexes,
+      invalidField(
+        facts.status,
+        'failedIndexes',
         `failedIndexes and completedIndexes overlap at index: ${commonIndex(facts)}`,
       ),
   },
   {
     about: ['finished', 'terminating'],
     isBroken: (facts) => facts.isFinished && (facts.status.terminating ?? 0) > 0,
-    error: ({ status }) =>
-      field.invalid(path.child('terminating'), status.terminating, 'terminating>0 is invalid for finished job'),
+    error: ({ status }) => invalidField(status, 'terminating', 'terminating>0 is invalid for finished job'),
   },
   {
     about: ['ready', 'active'],
     isBroken: ({ status: { ready = 0, active = 0 } }) => ready > active,
-    error: ({ status }) => field.invalid(path.child('ready'), status.ready, 'cannot set more ready pods than active'),
+    error: ({ status }) => invalidField(status, 'ready', 'cannot set more ready pods than active'),
   },
 ];
 
@@ -196,17 +184,14 @@ function commonIndex({ spec, status: { completedIndexes = '', failedIndexes = ''
 }
 
 function validateNumbers(status: StatusView): FieldError[] {
-  const seen = new Set<string>();
+  const duplicate = unique();
   const counters = ['active', 'succeeded', 'failed', 'ready', 'terminating'] as const;
   return [
     ...counters.flatMap((name) => nonNegative(status[name], path.child(name))),
     ...(['succeeded', 'failed'] as const).flatMap((name) =>
-      each(status.uncountedTerminatedPods?.[name], path.child('uncountedTerminatedPods', name), (uid, place) => {
-        if (uid === '') return [field.invalid(place, uid, 'must not be empty')];
-        if (seen.has(uid)) return [field.duplicate(place, uid)];
-        seen.add(uid);
-        return [];
-      }),
+      each(status.uncountedTerminatedPods?.[name], path.child('uncountedTerminatedPods', name), (uid, place) =>
+        uid === '' ? [field.invalid(place, uid, 'must not be empty')] : duplicate(uid, place),
+      ),
     ),
   ];
 }

@@ -42,8 +42,10 @@ export const hostPathTypes = [
   'Socket',
 ];
 
+type SourceCheck<K extends string> = (volume: { readonly [P in K]?: unknown }, path: FieldPath) => FieldError[];
+
 /** Rules for a source that only has required fields. */
-function needs(source: keyof Volume, ...names: string[]): readonly [keyof Volume, Check] {
+export function needs<K extends string>(source: K, ...names: string[]): readonly [K, SourceCheck<K>] {
   return [
     source,
     (volume, path) =>

@@ -4,7 +4,7 @@ import { validateNodeSelector } from '../pods/affinity-validation';
 import { positiveQuantity, validateAccessModes } from '../pods/claim-spec-validation';
 import { volumeWarnings } from './volume-warnings';
 import { validateDriverName } from '../pods/volume-parts-validation';
-import { hostPathTypes, validateNfs } from '../pods/volume-source-validation';
+import { hostPathTypes, needs, validateNfs } from '../pods/volume-source-validation';
 import {
   count,
   dnsLabel,
@@ -33,14 +33,6 @@ export const persistentVolumeValidation: Validation<PersistentVolume> = {
 
 type SourceName = keyof PersistentVolumeSpec;
 type Source = readonly [SourceName, (own: Spec, path: FieldPath) => FieldError[]];
-
-function needs(source: SourceName, ...names: string[]): Source {
-  return [
-    source,
-    (own, path) =>
-      names.flatMap((name) => required((own[source] as Readonly<Record<string, unknown>>)[name], path.child(name))),
-  ];
-}
 
 /** All volume sources in upstream's order. A volume must have exactly one. */
 const sources: readonly Source[] = [

@@ -1,4 +1,5 @@
 import { isObject, type JsonObject } from '../json-tree';
+import { appendTo } from '../maps';
 import { type JsonValue } from '../objects';
 import { type ListSchema, type Schema } from '../schema';
 import { type MutableFieldSet } from './field-set';
@@ -29,10 +30,7 @@ export function indexList(items: readonly JsonValue[], schema: ListSchema): Map<
   const index = new Map<string, JsonValue[]>();
   for (const item of items) {
     const element = tryElementOf(item, schema);
-    if (element === undefined) continue;
-    const same = index.get(element);
-    if (same === undefined) index.set(element, [item]);
-    else same.push(item);
+    if (element !== undefined) appendTo(index, element, item);
   }
   return index;
 }

@@ -1,6 +1,5 @@
 import { ensureLocalImages, type LocalImageProgress } from '../local-image';
 import { Engine } from './engine';
-import { type EngineAddress } from './engine-address';
 import { engineName } from './engine-version';
 import { findWriters, setPaused } from './pause-containers';
 import { type Leftover, purgeCluster, removeLocalImages } from './purge-cluster';
@@ -26,8 +25,8 @@ export interface DockerConnection {
 }
 
 /** Connects on the first call. */
-export function connectToDocker(address?: EngineAddress): DockerConnection {
-  const engine = new Engine(address);
+export function connectToDocker(): DockerConnection {
+  const engine = new Engine();
   return {
     version: () => engine.version().then((version) => `${engineName(version)} ${version.Version}`),
     ensureLocalImages: (progress) => engine.call((docker) => ensureLocalImages(docker, progress), 'create-failed'),

@@ -37,10 +37,10 @@ export async function copyLog(
       const bytes = lines.join(message).subarray(0, budget);
       budget -= bytes.length;
       if (bytes.length > 0) await write(message.stream === 'stderr' ? outputs.stderr : outputs.stdout, bytes, signal);
-      if (budget <= 0 || isAborted(signal)) return;
+      if (budget <= 0 || signal?.aborted) return;
     }
   } catch (error) {
-    if (!isAborted(signal)) throw error;
+    if (!signal?.aborted) throw error;
   } finally {
     signal?.removeEventListener('abort', stop);
     source.destroy();
@@ -69,8 +69,4 @@ export class LineJoiner {
 async function write(output: Writable, bytes: Buffer, signal: AbortSignal | undefined): Promise<void> {
   if (output.destroyed) throw new Error('the reader of the log has disconnected');
   if (!output.write(bytes)) await once(output, 'drain', signal === undefined ? {} : { signal });
-}
-
-function isAborted(signal: AbortSignal | undefined): boolean {
-  return signal?.aborted === true;
 }

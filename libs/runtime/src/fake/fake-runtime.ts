@@ -1,6 +1,6 @@
 import { type Writable } from 'node:stream';
 import { type ImageStatus } from '#images';
-import { type Clock, delay } from '#machinery';
+import { type Clock, delay, getOrCreate } from '#machinery';
 import {
   type ContainerConfig,
   type ContainerResources,
@@ -119,9 +119,7 @@ export class FakeRuntime implements ContainerRuntime {
       annotations,
     };
     this.sandboxes.set(status.id, { status, containers: new Map() });
-    const ofPod = this.sandboxesByPod.get(pod.uid);
-    if (ofPod === undefined) this.sandboxesByPod.set(pod.uid, new Set([status.id]));
-    else ofPod.add(status.id);
+    getOrCreate(this.sandboxesByPod, pod.uid, () => new Set()).add(status.id);
     this.emit('started', status.id, pod.uid);
     return status;
   }
