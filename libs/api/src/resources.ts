@@ -329,7 +329,6 @@ const byKind = new Map(
   allResources.map((resource) => [`${resource.group}/${resource.version}/${resource.kind}`, resource]),
 );
 
-/** Finds the built-in resource for a kind. */
 export function findKind(group: string, version: string, kind: string): ResourceDefinition | undefined {
   return byKind.get(`${group}/${version}/${kind}`);
 }

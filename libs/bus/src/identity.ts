@@ -1,6 +1,5 @@
 import { apiSubject, base32 } from './event-message';
 
-/** The identity of a connection to the bus. */
 export interface BusIdentity {
   readonly user: string;
   /** The current credentials. Called for every connection. */

@@ -21,7 +21,6 @@ interface Server {
   readonly handler: (message: Message) => Promise<Payload>;
 }
 
-/** A bus within this process. */
 export function createInProcessBus(options: InProcessBusOptions): Bus {
   const bus = new InProcessBus(options);
   if (options.mode !== 'paranoid') return bus;

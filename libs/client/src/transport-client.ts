@@ -37,7 +37,6 @@ const nameAttempts = 8;
 
 type Any = Resource<KubernetesObject>;
 
-/** An object client that can be closed. */
 export type ClosableObjectClient = ObjectClient & { close(): Promise<void> };
 
 export interface TransportClientOptions extends RetryOptions {

@@ -43,7 +43,6 @@ function sizeOf(space: 'new_space' | 'old_space'): number {
   return getHeapSpaceStatistics().find(({ space_name: name }) => name === space)?.space_size ?? 0;
 }
 
-/** Collects all garbage. */
 export function collectGarbage(): void {
   garbageCollector()();
 }

@@ -1,4 +1,3 @@
-/** A line of a file. */
 export interface Position {
   readonly file: string;
   readonly line: number;

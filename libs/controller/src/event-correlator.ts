@@ -3,7 +3,6 @@ import { type Clock, formatTime } from '#machinery';
 import { type PlannedEvent } from './event-recorder';
 import { EventNames } from './event-reference';
 
-/** One thing to say about an object. */
 export interface Occurrence extends PlannedEvent {
   readonly about: ObjectReference;
 }

@@ -190,7 +190,6 @@ class TrackedInformers implements InformerFactory {
   }
 }
 
-/** Waits for the promise, or until the signal aborts. */
 async function untilAborted(promise: Promise<unknown>, signal: AbortSignal): Promise<void> {
   await unlessAborted(signal, () => promise).catch((error: unknown) => {
     if (!signal.aborted) throw asError(error);

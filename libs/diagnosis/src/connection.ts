@@ -39,7 +39,6 @@ export interface ConnectionTrace {
 
 type Outcome = Step & { readonly causes?: readonly Cause[] };
 
-/** A pod with its workload. */
 interface End {
   readonly workload: Workload;
   readonly peer: Peer;

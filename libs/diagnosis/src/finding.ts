@@ -79,7 +79,6 @@ export function quote(source: Evidence['source'], ...texts: readonly (string | u
   });
 }
 
-/** The evidence and the time of a condition. */
 export function fromCondition(
   condition: { readonly reason?: string; readonly message?: string; readonly lastTransitionTime?: string } | undefined,
 ): Details {

@@ -3,7 +3,6 @@ import { readPrivateFile, writeFileAtomically } from '#host';
 import { type ImageConfig } from './image-config';
 import { type Mutex } from './options';
 
-/** An image in the store. */
 export interface ImageRecord {
   /** The digest of the image's configuration. */
   readonly id: string;

@@ -25,7 +25,6 @@ export type Decision =
   | { readonly kind: 'reject' }
   | { readonly kind: 'drop' };
 
-/** One port of one service. */
 export interface ServicePortRule {
   /** `namespace/service/protocol/port name`, unique; the last part may be empty. */
   readonly name: string;

@@ -7,7 +7,6 @@ import { createCa, issueCertificate } from './certificates';
 import { identityOf } from './client-identity';
 import { createSigningKey } from './tokens';
 
-/** A certificate request with the CA that signs it. */
 export interface SignedRequest extends CertificateRequest {
   /** File name and common name of the CA, which is created on first use. Absent: the cluster's. */
   readonly ca?: string;

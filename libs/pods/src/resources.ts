@@ -98,7 +98,6 @@ function applyPodLevel(amounts: Amounts, pod: PodView, kind: Kind, { includeStat
   }
 }
 
-/** The resources in the status of a container or pod. */
 type ResourceStatus = DeepReadonly<{ allocatedResources?: Record<string, string>; resources?: ResourceRequirements }>;
 
 /** The larger of the desired, allocated and actual amounts. An infeasible resize will not happen, so its amounts do not count. */

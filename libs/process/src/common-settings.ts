@@ -1,6 +1,5 @@
 import { type SettingsTable, wiring } from './settings';
 
-/** Settings of every process. */
 export const processSettings = {
   LOG_LEVEL: {
     kind: 'choice',

@@ -35,7 +35,6 @@ const polledServers = new WeakMap<AbortSignal, KnownServers>();
 /** By the process's stop signal. A group uses the connection and the timings of its first component, which stops last. */
 const electionGroups = new WeakMap<AbortSignal, ElectionGroup>();
 
-/** The identity of a process on the bus. */
 export interface ProcessIdentity {
   /** Credentials of the connection. Absent if the broker does not authenticate clients. */
   readonly bus?: BusIdentity;

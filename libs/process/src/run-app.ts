@@ -34,7 +34,6 @@ export interface Host {
   print(to: 'out' | 'err', text: string): void;
   createLogger(name: string, level: string): Logger;
   on(event: 'SIGTERM' | 'SIGINT' | 'uncaughtException' | 'unhandledRejection', listener: (what: unknown) => void): void;
-  /** Ends the process. */
   exit(code: number): void;
 }
 

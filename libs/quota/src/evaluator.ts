@@ -25,7 +25,6 @@ export interface QuotaEvaluator {
   counts(name: string): boolean;
   /** What an object uses. */
   usageOf(object: DeepReadonly<KubernetesObject>, context: QuotaContext): Usage;
-  /** Whether the object is in the scope. */
   isInScope(object: DeepReadonly<KubernetesObject>, scope: ScopeRequirement): boolean;
   /** Why a quota with these names cannot count an object that it covers, with upstream's text. */
   problemOf?(object: DeepReadonly<KubernetesObject>, names: readonly string[]): string | undefined;

@@ -18,7 +18,6 @@ import { evaluatorOf } from './object-evaluators';
 type Quota = DeepReadonly<ResourceQuota>;
 type Amounts = Readonly<Record<string, string>>;
 
-/** The requirements of `scopes` and `scopeSelector`. */
 export function scopesOf({ spec }: Quota): ScopeRequirement[] {
   return [
     ...(spec?.scopes ?? []).map((scopeName) => ({ scopeName, operator: 'Exists' })),

@@ -171,7 +171,6 @@ export interface LogOptions {
   /** Milliseconds since the epoch. */
   readonly since?: number;
   readonly limitBytes?: number;
-  /** `All` or one stream. */
   readonly stream?: 'All' | 'Stdout' | 'Stderr';
 }
 

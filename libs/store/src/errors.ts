@@ -25,7 +25,6 @@ export const storeErrors = {
   /** Not an etcd error: this store has no room to keep its old state while it installs a snapshot. */
   snapshotInstalling: () => new StoreError('unavailable', "etcdserver: another member's snapshot is being read"),
   stopped: () => new StoreError('closed', 'etcdserver: server stopped'),
-  /** An invalid option or argument. */
   invalid: (message: string) => new StoreError('invalid-argument', message),
   unreachable: (endpoints: readonly string[]) =>
     new StoreError('unavailable', `no connection to the store: ${endpoints.join(', ')}`),

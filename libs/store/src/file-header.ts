@@ -16,7 +16,6 @@ export interface FileHeader extends Identity {
   readonly previousCrc: number;
 }
 
-/** A decoded header. */
 export interface ReadHeader extends FileHeader {
   /** The checksum algorithm of the frames that follow. */
   readonly checksum: Checksum;

@@ -43,7 +43,6 @@ export interface LocalAdministrationOptions {
   releaseSlice(): boolean;
 }
 
-/** The administration of a store in this process. */
 export class LocalAdministration implements StoreAdministration {
   private readonly passwords = new PasswordHasher();
   private readonly tokens: Tokens;

@@ -29,7 +29,6 @@ export function silentLogger(): Logger {
   return pino({ level: 'silent' }, { write: () => undefined });
 }
 
-/** An error as it is logged. */
 interface SerializedError {
   readonly type: string;
   readonly message: string;

@@ -9,7 +9,6 @@ export interface BaseDependencies {
   readonly logger: Logger;
 }
 
-/** A started component. */
 export interface RunningComponent {
   readonly name: string;
   /**

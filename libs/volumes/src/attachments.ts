@@ -4,7 +4,6 @@ import { type DeepReadonly } from '#machinery';
 
 type Source = Pick<NonNullable<DeepReadonly<NonNullable<PersistentVolume['spec']>>['csi']>, 'driver' | 'volumeHandle'>;
 
-/** The name of the VolumeAttachment of a CSI volume and a node. */
 export function attachmentName({ driver, volumeHandle }: Source, nodeName: string): string {
   return `csi-${createHash('sha256').update(`${volumeHandle}${driver}${nodeName}`).digest('hex')}`;
 }

@@ -17,7 +17,6 @@ export function rule(verbs: string, groups: string, resources: string, names?: s
   };
 }
 
-/** A rule for non-resource URLs. */
 export function urls(verbs: string, paths: string): PolicyRule {
   return { verbs: verbs.split(' '), nonResourceURLs: paths.split(' ') };
 }

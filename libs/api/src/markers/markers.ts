@@ -17,7 +17,6 @@ import { type JsonValue, type ListType } from '#machinery';
  */
 export type PackageMarkers = Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, string>>>>>>;
 
-/** The parsed markers of one field. */
 export interface FieldMarkers {
   readonly listType?: ListType;
   readonly mapKeys?: readonly string[];

@@ -136,7 +136,6 @@ export function plainPaths(resources: readonly ResourceDefinition[]): PlainPath[
   ];
 }
 
-/** The group versions of the resources. */
 export function servedGroupVersions(resources: readonly ResourceDefinition[]): { group: string; version: string }[] {
   return groupResources(resources)
     .flatMap(({ group, versions }) => versions.map(({ version }) => ({ group, version })))

@@ -32,7 +32,6 @@ export function openWebSocket(
   });
 }
 
-/** The URL of a subresource of a pod. */
 export function podUrl({ server }: ServerAccess, { metadata }: NamedPod, subresource: string): URL {
   return new URL(
     `${server.replace(/\/$/, '')}/api/v1/namespaces/${metadata?.namespace}/pods/${metadata?.name}/${subresource}`,

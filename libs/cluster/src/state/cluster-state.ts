@@ -26,7 +26,6 @@ export interface ClusterState {
   announce(pki: ClusterPki, server: string): Promise<void>;
 }
 
-/** Stores the state in a data directory. */
 export function stateOnDisk(
   directory: DataDirectory,
   {

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { systemClock, UserError } from '#machinery';
 import { SupervisedProcess } from '#host';
 
-/** A store member on this machine. */
 export interface LocalMember {
   readonly name: string;
   readonly directory: string;
@@ -15,7 +14,6 @@ export interface LocalMember {
 }
 
 export interface StoreMembersOptions {
-  /** All members of the store. */
   readonly members: readonly LocalMember[];
   /** TLS files for clients and peers. Without them the members use plain HTTP, which is only for experiments. */
   readonly tls?: { readonly caFile: string; readonly certFile: string; readonly keyFile: string };

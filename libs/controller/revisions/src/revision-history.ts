@@ -24,7 +24,6 @@ export interface RevisionHistoryOptions<T extends RevisedObject> {
   readonly client: ObjectClient;
   readonly ownerResource: Resource<T>;
   readonly revisions: ControlledIndex<ControllerRevision>;
-  /** The label for the hash of a revision. */
   readonly hashLabel: string;
   /** Whether revisions in use count towards `revisionHistoryLimit`, as for DaemonSets. */
   readonly isUseCounted?: boolean;

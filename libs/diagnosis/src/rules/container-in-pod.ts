@@ -5,7 +5,6 @@ import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
 import { type Of } from '../snapshot';
 import { type Container, containersOf, type Workload } from '../workloads';
 
-/** A container of one pod, with its status. */
 export interface ContainerInPod {
   readonly workload: Workload;
   readonly pod: Of<'Pod'>;

@@ -11,7 +11,6 @@ export interface UserspaceForwarderOptions extends BaseDependencies {
   readonly forwardsClusterIps?: boolean;
 }
 
-/** A port to listen on. */
 interface Port {
   readonly key: string;
   readonly protocol: 'tcp' | 'udp';

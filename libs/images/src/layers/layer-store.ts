@@ -17,7 +17,6 @@ import { ZstdError } from './zstd-frames';
 /** The number of layers to unpack concurrently. Each needs a CPU core and one or two threads of Node's pool. */
 const maxConcurrentUnpacks = 2;
 
-/** The progress of a layer. */
 export interface LayerProgress {
   /** The diff ID of the layer; empty while an archive is being read. */
   readonly layer: string;
@@ -26,7 +25,6 @@ export interface LayerProgress {
   readonly total: number;
 }
 
-/** A layer of an image. */
 export interface ChainLayer {
   readonly chainId: string;
   readonly diffId: string;

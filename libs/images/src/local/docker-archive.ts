@@ -31,7 +31,6 @@ export function dockerArchive(image: LocalImage): Readable {
   return Readable.from(packImage(image), { objectMode: false });
 }
 
-/** A tar archive of files. */
 export function fileArchive(files: readonly ImageFile[]): Readable {
   return Readable.from(packFiles(files), { objectMode: false });
 }

@@ -7,7 +7,6 @@ export interface Platform {
 
 const architectures: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', loong64: 'loong64' };
 
-/** The platform of this machine. */
 export function machinePlatform(arch: string = process.arch): Platform {
   if (arch === 'arm') return { os: 'linux', architecture: 'arm', variant: 'v7' };
   return normalizePlatform({ os: 'linux', architecture: architectures[arch] ?? arch });

@@ -57,7 +57,6 @@ const namespaceObject = struct('Namespace', {
   }),
 });
 
-/** The variables of an expression. */
 export interface ExpressionScope {
   readonly hasParams: boolean;
   readonly hasAuthorizer: boolean;

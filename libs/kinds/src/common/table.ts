@@ -4,7 +4,6 @@ import { type TableCell, type TableColumn, type TableDefinition } from '../strat
 import { ageOf } from './duration';
 import { columnFieldDescriptions, withLineBreaks } from './field-descriptions';
 
-/** A column and its cells. */
 export interface Column<T> {
   readonly name: string;
   readonly type?: TableColumn['type'];

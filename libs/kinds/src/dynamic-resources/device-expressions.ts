@@ -17,7 +17,6 @@ const device = sizedStruct('kubernetes.DRADevice', {
 });
 const variables = new Map([['device', device.type]]);
 
-/** Validates an expression that selects devices. */
 export function validateDeviceExpression(source: string, path: FieldPath): FieldError[] {
   if (Buffer.byteLength(source) > MAXIMUM_BYTES) return [field.tooLong(path, MAXIMUM_BYTES)];
   try {

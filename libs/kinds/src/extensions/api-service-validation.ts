@@ -61,7 +61,6 @@ function validateApiService({ metadata, spec: own }: DeepReadonly<APIService>): 
   return errors;
 }
 
-/** Validates updates of the status. */
 export function validateApiServiceStatus({ status }: DeepReadonly<APIService>): FieldError[] {
   const place = FieldPath.of('status').child('conditions');
   return (status?.conditions ?? []).flatMap((condition, index) =>

@@ -92,7 +92,6 @@ function isTuple({ items }: Schema): boolean {
   return Array.isArray(items) && items.length > 0;
 }
 
-/** Where a schema is. */
 interface Position {
   readonly isRoot?: boolean;
   /** Within `apiVersion`, `kind` or `metadata` of an object. */

@@ -14,7 +14,6 @@ const fields: Readonly<Record<Kind, 'group' | 'serviceAccount' | 'user'>> = {
   User: 'user',
 };
 
-/** Validates a subject of a flow schema. */
 export function validateSubject(subject: Subject, path: FieldPath): FieldError[] {
   const kind = kinds.find((candidate) => candidate === subject.kind);
   if (kind === undefined) return [field.notSupported(path.child('kind'), subject.kind, kinds)];

@@ -20,7 +20,6 @@ export function validateAnnotations(annotations: Annotations, path: FieldPath): 
   return bytes > MAXIMUM_BYTES ? [...errors, field.tooLong(path, MAXIMUM_BYTES)] : errors;
 }
 
-/** Validates annotations that configure the pod. */
 export function validatePodAnnotations(
   annotations: Annotations,
   spec: DeepReadonly<PodSpec>,

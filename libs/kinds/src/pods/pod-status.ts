@@ -32,7 +32,6 @@ const lists = [
   ['ephemeralContainerStatuses', 'ephemeralContainers'],
 ] as const;
 
-/** The subresource `pods/status`. */
 export const podStatus: SubresourceStrategy<Pod> = {
   prepareForUpdate(pod, old) {
     keepFields(pod, old, ['deletionTimestamp', 'ownerReferences']);

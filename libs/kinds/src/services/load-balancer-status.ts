@@ -12,7 +12,6 @@ const path = FieldPath.of('status', 'loadBalancer', 'ingress');
 /** The subresource `ingresses/status`. */
 export const ingressStatus: SubresourceStrategy<Ingress> = { validateUpdate: validateAddresses, warningsOnUpdate };
 
-/** The subresource `services/status`. */
 export const serviceStatus: SubresourceStrategy<Service> = {
   validateUpdate(service, old) {
     const { ingress = [] } = service.status?.loadBalancer ?? {};

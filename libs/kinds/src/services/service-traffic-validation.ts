@@ -9,7 +9,6 @@ function isExternal({ type, externalIPs }: DeepReadonly<ServiceSpec>): boolean {
   return type === 'LoadBalancer' || type === 'NodePort' || (type === 'ClusterIP' && !isUnset(externalIPs));
 }
 
-/** Validates traffic policies and traffic distribution. */
 export function validateTraffic(own: DeepReadonly<ServiceSpec>): FieldError[] {
   const { externalTrafficPolicy: external = '', healthCheckNodePort = 0, internalTrafficPolicy: internal } = own;
   const errors: FieldError[] = [];

@@ -65,7 +65,6 @@ export function nonSpecialAddress(value: string, path: FieldPath): FieldError[] 
     .map(({ text }) => field.invalid(path, value, text));
 }
 
-/** Validates a port number or name. */
 export function portNumberOrName(port: number | string | undefined, path: FieldPath): FieldError[] {
   if (typeof port === 'string') return invalids(isValidPortName(port), path, port);
   return invalids(isInRange(port ?? 0, 1, 65535), path, port ?? 0);

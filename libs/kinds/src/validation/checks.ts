@@ -127,7 +127,6 @@ export function configKey(value: string | undefined, path: FieldPath): FieldErro
   return isUnset(value) ? [field.required(path)] : invalids(isConfigMapKey(value ?? ''), path, value);
 }
 
-/** Requires a name in a reference. */
 export function namedReference(reference: DeepReadonly<{ name?: string }> | undefined, path: FieldPath): FieldError[] {
   return reference === undefined ? [] : required(reference.name, path.child('name'));
 }

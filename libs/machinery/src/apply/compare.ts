@@ -21,7 +21,6 @@ export function compareObjects(before: JsonObject, after: JsonObject, schema: Sc
   return result;
 }
 
-/** The comparison without the given fields. */
 export function withoutFields({ added, modified, removed }: Comparison, ignored: FieldSet): Comparison {
   return {
     added: recursiveDifference(added, ignored),

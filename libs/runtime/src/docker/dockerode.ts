@@ -17,7 +17,6 @@ interface Options extends Dockerode.DockerOptions {
   readonly agent: http.Agent;
 }
 
-/** A dockerode client for one engine. */
 export interface Client {
   readonly docker: Dockerode;
   /** A POST without a body, whose connection becomes a stream. dockerode always sends one, which Podman passes on as input. */

@@ -26,7 +26,6 @@ export function negotiateApiVersion({
   return middle;
 }
 
-/** `docker` or `podman`. */
 export function engineName({ Components }: Partial<DockerVersion>): 'docker' | 'podman' {
   return Components?.some(({ Name }) => Name.startsWith('Podman')) === true ? 'podman' : 'docker';
 }

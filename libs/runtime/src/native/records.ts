@@ -100,7 +100,6 @@ export class NativeRecords {
     return [...this.containers.values()].filter((record) => record.sandboxId === sandboxId);
   }
 
-  /** Finds a container by its name and attempt in a pod. */
   named(pod: PodIdentity, { name, attempt }: Pick<ContainerConfig, 'name' | 'attempt'>): ContainerRecord | undefined {
     return [...this.containers.values()].find(
       ({ sandbox, config }) => sandbox.pod.uid === pod.uid && config.name === name && config.attempt === attempt,

@@ -3,7 +3,6 @@ import { type ObjectClient } from '#client';
 import { delay, formatMicroTime, ignoring, type KubernetesObject } from '#machinery';
 import { type BaseDependencies, type RunningComponent } from '#telemetry';
 
-/** One replica of a component. */
 export interface AnnouncedReplica {
   /** Name of its EndpointSlice and its Lease in `kube-system`. Must stay the same after a restart. */
   readonly name: string;

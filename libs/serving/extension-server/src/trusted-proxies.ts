@@ -5,7 +5,6 @@ import { type ConfigMap, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { identityOf } from '#pki';
 
-/** The user of a request. */
 export interface RequestUser {
   readonly name: string;
   readonly uid?: string;

@@ -18,7 +18,6 @@ export interface Directories {
   readonly snapshot: string;
 }
 
-/** The recovered state of a member. */
 export interface RecoveredMember {
   /** The state up to the last entry known to be committed. */
   readonly machine: StateMachine;

@@ -3,7 +3,6 @@ import { type Identity } from '../file-header';
 import { DIGEST_BYTES, SECTOR_BYTES } from './snapshot-file';
 import { type CapturedState, snapshotSections } from './snapshot-sections';
 
-/** A snapshot for a client to download. */
 export interface SnapshotDownload {
   /** Total size of all chunks. */
   readonly bytes: number;

@@ -2,7 +2,6 @@ import { type FileSystem, nodeFileSystem } from '../files';
 import { hashKeys } from '../hash';
 import { readSnapshotArchive } from './snapshot-archive';
 
-/** Summary of a snapshot's contents. */
 export interface SnapshotStatus {
   readonly revision: number;
   /** -1: never compacted. */

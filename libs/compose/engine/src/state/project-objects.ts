@@ -65,7 +65,6 @@ function resourceOf({ kind }: { readonly kind: string }): Resource<KubernetesObj
   return resource;
 }
 
-/** The objects of one project in a cluster. */
 export class ProjectObjects {
   private readonly origin: readonly string[];
 

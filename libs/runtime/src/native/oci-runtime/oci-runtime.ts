@@ -42,7 +42,6 @@ export class OciRuntime {
     return exists(path.join(this.state, id, this.dialect.gate));
   }
 
-  /** Writes the files of a bundle. */
   async writeBundle(bundle: string, spec: OciSpec): Promise<void> {
     for (const [name, content] of Object.entries(this.dialect.bundle(spec))) {
       await writeFile(path.join(bundle, name), content, { mode: 0o600 });
@@ -118,7 +117,6 @@ export class OciRuntime {
   }
 }
 
-/** The OCI configuration in a bundle. */
 export async function readSpec(bundle: string): Promise<OciSpec> {
   return JSON.parse(await readFile(path.join(bundle, 'config.json'), 'utf8')) as OciSpec;
 }

@@ -23,7 +23,6 @@ export function copyState({ hasLive, current, isDamaged }: CopyRecord): CopyStat
   return isDamaged ? 'Damaged' : 'Standby';
 }
 
-/** One volume of an offer. */
 export interface OfferedVolume {
   readonly name: string;
   readonly snapshot: string;
