@@ -23,6 +23,7 @@ import {
   type List,
   oneOf,
   optionalOneOf,
+  unique,
   type Validation,
 } from '../validation/checks';
 import type * as expressionValidation from './expression-validation';
@@ -39,13 +40,11 @@ export const webhookValidation: Validation<MutatingWebhookConfiguration | Valida
 };
 
 function validateWebhooks(list: List<Webhook>): FieldError[] {
-  const names = new Set<string>();
-  return each(list, webhooks, (webhook, path) => {
-    const errors = validateWebhook(webhook, path);
-    if (names.has(webhook.name)) errors.push(field.duplicate(path.child('name'), webhook.name));
-    names.add(webhook.name);
-    return errors;
-  });
+  const duplicate = unique();
+  return each(list, webhooks, (webhook, path) => [
+    ...validateWebhook(webhook, path),
+    ...duplicate(webhook.name, path.child('name')),
+  ]);
 }
 
 function validateWebhook(webhook: Webhook, path: FieldPath): FieldError[] {

@@ -15,9 +15,16 @@ import { podTemplateWarnings } from '../pods/pod-warnings';
 import { domainPrefixedPath, immutable, nonNegative, oneOf, sameValue, type Validation } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
 import { validateMatch } from '../workloads/template-validation';
-import { generatedLabels } from './generated-labels';
 import { validateFailurePolicy } from './job-failure-policy-validation';
 import { validateSuccessPolicy } from './job-success-policy-validation';
+
+/** Selects the pods of a job. */
+export const uidLabel = 'batch.kubernetes.io/controller-uid';
+
+/** The labels of a job's pods: name and UID, each also with the legacy key without a prefix. */
+export function generatedLabels(name: string, uid: string): Readonly<Record<string, string>> {
+  return { [uidLabel]: uid, 'batch.kubernetes.io/job-name': name, 'controller-uid': uid, 'job-name': name };
+}
 
 const spec = FieldPath.of('spec');
 const template = spec.child('template');

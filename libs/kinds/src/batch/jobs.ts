@@ -6,9 +6,8 @@ import { selectorText } from '../common/text';
 import { setPodTemplateDefaults } from '../pods/pod-defaults';
 import { type ResourceStrategy } from '../strategy';
 import { templateColumns } from '../workloads/template-columns';
-import { generatedLabels, uidLabel } from './generated-labels';
+import { generatedLabels, jobValidation, uidLabel } from './job-validation';
 import { validateJobStatus } from './job-status-validation';
-import { jobValidation } from './job-validation';
 
 export const jobs: ResourceStrategy<Job> = {
   resource: resources.jobs,

@@ -9,7 +9,7 @@ import {
   parseQuantity,
   quantityOf,
 } from '#machinery';
-import { each, invalids, type Validation } from '../validation/checks';
+import { each, invalids, unique, type Validation } from '../validation/checks';
 import { containerResourceName, mayOvercommit, resourceName } from '../validation/resources';
 
 const limits = FieldPath.of('spec', 'limits');
@@ -21,14 +21,12 @@ export const limitRangeValidation: Validation<LimitRange> = {
 };
 
 function validateLimitRange({ spec }: DeepReadonly<LimitRange>): FieldError[] {
-  const seen = new Set<string>();
-  return each(spec?.limits, limits, (item, path) => {
-    const { type } = item;
-    const errors = validateKind(type, path.child('type'));
-    if (seen.has(type)) errors.push(field.duplicate(path.child('type'), type));
-    seen.add(type);
-    return [...errors, ...validateItem(item, path)];
-  });
+  const duplicate = unique();
+  return each(spec?.limits, limits, (item, path) => [
+    ...validateKind(item.type, path.child('type')),
+    ...duplicate(item.type, path.child('type')),
+    ...validateItem(item, path),
+  ]);
 }
 
 function validateKind(type: string, path: FieldPath): FieldError[] {

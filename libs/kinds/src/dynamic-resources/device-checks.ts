@@ -1,7 +1,16 @@
 import { type DeviceSelector, type OpaqueDeviceConfiguration } from '#api';
 import { type DeepReadonly, field, type FieldError, type FieldPath, isCIdentifier, isObject } from '#machinery';
 import { validateDriverName } from '../pods/volume-parts-validation';
-import { atMostBytes, count, dnsSubdomain, each, invalids, type List, qualifiedName } from '../validation/checks';
+import {
+  atMostBytes,
+  count,
+  dnsSubdomain,
+  each,
+  invalids,
+  type List,
+  qualifiedName,
+  unique,
+} from '../validation/checks';
 import { validateDeviceExpression } from './device-expressions';
 
 /** Checks that device claims, classes and slices share. */
@@ -30,16 +39,8 @@ export function limitedSet<T>(
 ): FieldError[] {
   const errors = limited(items, maximum, path, check);
   if (count(items) > maximum) return errors;
-  const seen = new Set<string>();
-  return [
-    ...errors,
-    ...each(items, path, (item, place) => {
-      const key = keyOf(item);
-      if (seen.has(key)) return [field.duplicate(place, key)];
-      seen.add(key);
-      return [];
-    }),
-  ];
+  const duplicate = unique();
+  return [...errors, ...each(items, path, (item, place) => duplicate(keyOf(item), place))];
 }
 
 /** Validates device selectors. Stored expressions were valid when they were written, and stay so if the limits change. */

@@ -1,4 +1,4 @@
-import { type Container, type ContainerPort, type HTTPGetAction, type Lifecycle, type Probe } from '#api';
+import { type Container, type HTTPGetAction, type Lifecycle, type Probe } from '#api';
 import { roundResources } from './resource-defaults';
 
 /**
@@ -10,7 +10,7 @@ export function setContainerDefaults(container: Container): void {
   container.terminationMessagePath ||= '/dev/termination-log';
   container.terminationMessagePolicy ||= 'File';
   roundResources(container.resources);
-  for (const port of container.ports ?? []) setPortDefaults(port);
+  for (const port of container.ports ?? []) port.protocol ||= 'TCP';
   for (const variable of container.env ?? []) {
     const { fieldRef, resourceFieldRef } = variable.valueFrom ?? {};
     if (fieldRef !== undefined) fieldRef.apiVersion ||= 'v1';
@@ -32,10 +32,6 @@ export function pullPolicy(image: string): 'Always' | 'IfNotPresent' {
 /** An image reference of the distribution specification: `[host/]path[:tag][@digest]`, in which the path is lowercase. */
 const imagePattern =
   /^(?:(?:localhost|(?=[\w-]*[.:A-Z])[\w.:[\]-]+)\/)?[a-z\d]+(?:[._/-]+[a-z\d]+)*(?::(?<tag>\w[\w.-]{0,127}))?(?:@(?<digest>.+))?$/;
-
-function setPortDefaults(port: ContainerPort): void {
-  port.protocol ||= 'TCP';
-}
 
 function setProbeDefaults(probe: Probe): void {
   probe.timeoutSeconds ||= 1;

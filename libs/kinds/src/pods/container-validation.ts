@@ -18,6 +18,7 @@ import {
   optionalOneOf,
   required,
   requiredOneOf,
+  unique,
 } from '../validation/checks';
 import { resourceRequirements } from '../validation/resources';
 import { validateEnvironment, validateEnvironmentSources } from './environment-validation';
@@ -216,10 +217,9 @@ function validateResizePolicies(
   podRestartPolicy: string,
   path: FieldPath,
 ): FieldError[] {
-  const seen = new Set<string>();
+  const duplicate = unique();
   return each(policies, path, ({ resourceName, restartPolicy }, place) => {
-    const errors = seen.has(resourceName) ? [field.duplicate(place, resourceName)] : [];
-    seen.add(resourceName);
+    const errors = duplicate(resourceName, place);
     errors.push(...requiredOneOf(resourceName, ['cpu', 'memory'], path));
     errors.push(...requiredOneOf(restartPolicy, ['NotRequired', 'RestartContainer'], path));
     if (podRestartPolicy === 'Never' && restartPolicy !== 'NotRequired') {

@@ -8,7 +8,17 @@ import {
   validateLabelName,
   validateLabelSelector,
 } from '#machinery';
-import { count, each, isUnset, type List, oneOf, optionalOneOf, positive, qualifiedName } from '../validation/checks';
+import {
+  count,
+  each,
+  isUnset,
+  type List,
+  oneOf,
+  optionalOneOf,
+  positive,
+  qualifiedName,
+  unique,
+} from '../validation/checks';
 
 /** `ValidateTolerations`, also for RuntimeClasses. */
 export function validateTolerations(tolerations: List<DeepReadonly<Toleration>>, path: FieldPath): FieldError[] {
@@ -94,11 +104,6 @@ export function validateReadinessGates(gates: List<DeepReadonly<PodReadinessGate
 }
 
 export function validateSchedulingGates(gates: List<DeepReadonly<PodSchedulingGate>>, path: FieldPath): FieldError[] {
-  const names = new Set<string>();
-  return each(gates, path, ({ name = '' }, place) => {
-    const errors = qualifiedName(name, place);
-    if (names.has(name)) errors.push(field.duplicate(place, name));
-    names.add(name);
-    return errors;
-  });
+  const duplicate = unique();
+  return each(gates, path, ({ name = '' }, place) => [...qualifiedName(name, place), ...duplicate(name, place)]);
 }

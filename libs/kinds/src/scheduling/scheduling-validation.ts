@@ -1,7 +1,7 @@
 import { type Lease, type PriorityClass, type RuntimeClass } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath, validateLabels } from '#machinery';
 import { validateTolerations } from '../pods/scheduling-validation';
-import { dnsLabel, each, immutable, optionalOneOf, unique, type Validation } from '../validation/checks';
+import { dnsLabel, each, immutable, nonNegative, optionalOneOf, unique, type Validation } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
 import { resourceRequirements } from '../validation/resources';
 import { nodeLabelWarnings } from '../common/warnings';
@@ -89,9 +89,5 @@ function validateLease({ spec: own }: DeepReadonly<Lease>): FieldError[] {
   if (seconds !== undefined && seconds <= 0) {
     errors.push(field.invalid(spec.child('leaseDurationSeconds'), seconds, 'must be greater than 0'));
   }
-  if (leaseTransitions !== undefined && leaseTransitions < 0) {
-    const text = 'must be greater than or equal to 0';
-    errors.push(field.invalid(spec.child('leaseTransitions'), leaseTransitions, text));
-  }
-  return errors;
+  return [...errors, ...nonNegative(leaseTransitions, spec.child('leaseTransitions'))];
 }

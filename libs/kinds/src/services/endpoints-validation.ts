@@ -22,6 +22,7 @@ import {
   oneOf,
   qualifiedName,
   requiredOneOf,
+  unique,
   type Validation,
 } from '../validation/checks';
 
@@ -126,11 +127,10 @@ function validateSlice(slice: Slice): FieldError[] {
 
 function validateSlicePorts(list: Slice['ports']): FieldError[] {
   if (count(list) > MAXIMUM_PORTS) return [field.tooMany(ports, count(list), MAXIMUM_PORTS)];
-  const names = new Set<string>();
+  const duplicate = unique();
   return each(list, ports, ({ name = '', protocol, appProtocol }, place) => {
     const errors = name === '' ? [] : dnsLabel(name, place.child('name'));
-    if (names.has(name)) errors.push(field.duplicate(place.child('name'), name));
-    names.add(name);
+    errors.push(...duplicate(name, place.child('name')));
     if (protocol === undefined) errors.push(field.required(place.child('protocol')));
     else errors.push(...oneOf(protocol, protocols, place.child('protocol')));
     return appProtocol === undefined ? errors : [...errors, ...qualifiedName(appProtocol, place.child('appProtocol'))];
@@ -171,12 +171,11 @@ function validateHints(
   check: (name: string, path: FieldPath) => FieldError[],
 ): FieldError[] {
   if (count(hints) > MAXIMUM_HINTS) return [field.tooMany(path, count(hints), MAXIMUM_HINTS)];
-  const names = new Set<string>();
-  return each(hints, path, ({ name }, place) => {
-    const duplicate = names.has(name) ? [field.duplicate(place.child('name'), name)] : [];
-    names.add(name);
-    return [...duplicate, ...check(name, place.child('name'))];
-  });
+  const duplicate = unique();
+  return each(hints, path, ({ name }, place) => [
+    ...duplicate(name, place.child('name')),
+    ...check(name, place.child('name')),
+  ]);
 }
 
 function validateAddress(value: string, type: string, path: FieldPath, list: FieldPath): FieldError[] {

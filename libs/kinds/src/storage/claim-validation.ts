@@ -1,4 +1,4 @@
-import { type PersistentVolumeClaim, type PersistentVolumeClaimSpec } from '#api';
+import { type PersistentVolumeClaim } from '#api';
 import {
   compareQuantities,
   type DeepReadonly,
@@ -44,7 +44,7 @@ function validateClaimUpdate(claim: Claim, old: Claim): FieldError[] {
   if (isBound) {
     fixed['volumeAttributesClassName'] = before.volumeAttributesClassName;
   }
-  if (!sameSpec(fixed, before)) {
+  if (!sameValue(internal(fixed), internal(before))) {
     const diff = unifiedDiff(internal(before), internal(fixed));
     const text = `spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims\n${diff}`;
     errors.push(field.forbidden(spec, text));
@@ -67,10 +67,6 @@ function isLess(size: string, other: string): boolean {
 
 function internal(own: unknown): unknown {
   return goStruct(own, 'PersistentVolumeClaimSpec');
-}
-
-function sameSpec(own: unknown, before: DeepReadonly<PersistentVolumeClaimSpec>): boolean {
-  return sameValue(internal(own), internal(before));
 }
 
 function claimWarnings({ metadata, spec: own }: Claim): string[] {

@@ -1,7 +1,7 @@
 import { type CSINode, type CSINodeDriver } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
 import { validateDriverName } from '../pods/volume-parts-validation';
-import { each, isUnset, nonNegative, qualifiedName, sameValue, type Validation } from '../validation/checks';
+import { each, isUnset, nonNegative, qualifiedName, sameValue, unique, type Validation } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
 
 const drivers = FieldPath.of('spec').child('drivers');
@@ -15,13 +15,11 @@ export const csiNodeValidation: Validation<CSINode> = {
 };
 
 function validateNode({ spec }: DeepReadonly<CSINode>): FieldError[] {
-  const names = new Set<string>();
-  return each(spec.drivers, drivers, (driver, path) => {
-    const errors = validateDriver(driver, path);
-    if (names.has(driver.name)) errors.push(field.duplicate(path.child('name'), driver.name));
-    names.add(driver.name);
-    return errors;
-  });
+  const duplicate = unique();
+  return each(spec.drivers, drivers, (driver, path) => [
+    ...validateDriver(driver, path),
+    ...duplicate(driver.name, path.child('name')),
+  ]);
 }
 
 function validateDriver({ name, nodeID, allocatable, topologyKeys }: Driver, path: FieldPath): FieldError[] {
@@ -32,12 +30,10 @@ function validateDriver({ name, nodeID, allocatable, topologyKeys }: Driver, pat
     errors.push(field.invalid(id, nodeID, `must be ${MAXIMUM_NODE_ID_BYTES} characters or less`));
   }
   errors.push(...nonNegative(allocatable?.count, path.child('allocatable', 'count')));
-  const keys = new Set<string>();
+  const duplicate = unique();
   for (const key of topologyKeys ?? []) {
     if (key === '') errors.push(field.required(path));
-    if (keys.has(key)) errors.push(field.duplicate(path, key));
-    keys.add(key);
-    errors.push(...qualifiedName(key, path));
+    errors.push(...duplicate(key, path), ...qualifiedName(key, path));
   }
   return errors;
 }

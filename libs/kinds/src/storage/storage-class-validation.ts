@@ -29,6 +29,7 @@ import {
   optionalOneOf,
   qualifiedName,
   sameValue,
+  unique,
   type Validation,
 } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
@@ -105,14 +106,10 @@ function validateTopology(term: DeepReadonly<TopologySelectorTerm>, path: FieldP
   const place = path.child('matchLabelExpressions');
   const keys = new Set<string>();
   return each(term.matchLabelExpressions, place, ({ key, values }, item) => {
-    const seen = new Set<string>();
+    const duplicate = unique();
     const errors = isUnset(values) ? [field.required(item.child('values'))] : [];
     errors.push(
-      ...each(values, item.child('values'), (value, one) => {
-        const duplicates = seen.has(value) ? [field.duplicate(one, value)] : [];
-        seen.add(value);
-        return duplicates;
-      }),
+      ...each(values, item.child('values'), (value, one) => duplicate(value, one)),
       ...validateLabelName(key, item.child('key')),
     );
     if (keys.has(key)) errors.push(field.duplicate(item.child('key'), key));
