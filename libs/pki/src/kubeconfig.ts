@@ -68,11 +68,7 @@ export function readClusterInfo(text: string): ClusterInfo | undefined {
   }
   const { server, 'certificate-authority-data': ca } = config?.clusters?.[0]?.cluster ?? {};
   if (typeof server !== 'string' || typeof ca !== 'string') return undefined;
-  return { server, caPem: fromBase64(ca) };
-}
-
-function fromBase64(text: string): string {
-  return Buffer.from(text, 'base64').toString('utf8');
+  return { server, caPem: Buffer.from(ca, 'base64').toString('utf8') };
 }
 
 function base64(text: string): string {

@@ -44,11 +44,7 @@ function sortParameters(parameters: readonly Parameter[]): Parameter[] {
 }
 
 /** A GET operation without a resource, such as discovery and version. */
-export interface PlainPath {
-  readonly path: string;
-  readonly operationId: string;
-  readonly description: string;
-  readonly tag: string;
+export interface PlainPath extends Pick<Operation, 'path' | 'operationId' | 'description' | 'tag'> {
   readonly media: readonly string[];
   /** The definition name of the response. Absent for text. */
   readonly response?: string;

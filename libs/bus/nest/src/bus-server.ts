@@ -21,7 +21,7 @@ export class BusServer extends Server implements CustomTransportStrategy {
   listen(callback: (error?: unknown) => void): void {
     for (const [subject, handler] of this.messageHandlers) {
       const handle = async (message: Message): Promise<Payload> => {
-        const result: unknown = await handler(message.payload, contextOf(message));
+        const result: unknown = await handler(message.payload, new BaseRpcContext([message.subject]));
         const stream = this.transformToObservable(result) as Observable<Payload | undefined>;
         return (await lastValueFrom(stream, { defaultValue: undefined })) ?? null;
       };
@@ -54,8 +54,4 @@ export class RethrowFilter implements RpcExceptionFilter {
   catch(error: unknown): Observable<never> {
     return throwError(() => error);
   }
-}
-
-function contextOf({ subject }: Message): BaseRpcContext {
-  return new BaseRpcContext([subject]);
 }

@@ -36,11 +36,8 @@ export interface OverlayHostOptions {
 }
 
 // The fields of the output of `ip -json` that are used here.
-interface Link {
-  readonly ifname: string;
-  readonly mtu: number;
+interface Link extends Pick<Interface, 'ifname' | 'mtu' | 'flags'> {
   readonly address: string;
-  readonly flags: readonly string[];
   readonly linkinfo?: {
     readonly info_data?: { readonly id?: number; readonly port?: number; readonly local?: string };
   };

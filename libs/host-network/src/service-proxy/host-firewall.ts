@@ -1,14 +1,9 @@
 import { nftTableName } from '#network';
 import { type ProgramResult } from '#host';
-import { type Logger } from '#telemetry';
-import { listNftTables, type RunCommand } from '../host/command';
+import { listNftTables } from '../host/command';
+import { type ServiceRouteOptions } from './service-route';
 
-export interface HostFirewallOptions {
-  readonly cluster: string;
-  readonly clusterCidr: string;
-  readonly logger: Logger;
-  readonly run: RunCommand;
-}
+export type HostFirewallOptions = Omit<ServiceRouteOptions, 'serviceCidr'>;
 
 /** A rule of iptables without the verb and without what marks it as ours. */
 type Rule = readonly [chain: string, flag: '-s' | '-d', cidr: string];

@@ -29,7 +29,7 @@ export class BlobStore {
   }
 
   async size(digest: string): Promise<number | undefined> {
-    return sizeOf(this.path(digest));
+    return (await fs.stat(this.path(digest)).catch(ignoreMissing))?.size;
   }
 
   read(digest: string): Promise<Buffer> {
@@ -114,8 +114,4 @@ export class BlobStore {
   private partialPath(digest: string): string {
     return path.join(this.partials, digest.replace(':', '-'));
   }
-}
-
-async function sizeOf(file: string): Promise<number | undefined> {
-  return (await fs.stat(file).catch(ignoreMissing))?.size;
 }

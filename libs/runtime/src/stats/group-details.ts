@@ -1,6 +1,5 @@
 import path from 'node:path';
 import { type Groups, parseCgroups } from './cgroup-usage';
-import { deviceName } from './device-name';
 import { fieldOf, readKernelFile } from './kernel-files';
 import { type DiskStats, type GroupDetails } from './pod-stats';
 
@@ -187,4 +186,10 @@ function parseIo(text = ''): DiskStats[] {
 
 async function withDeviceName(disk: DiskStats): Promise<DiskStats> {
   return { ...disk, device: await deviceName(disk.device) };
+}
+
+/** @param numbers `major:minor` of a block device. It is also the result if the device has no name. */
+async function deviceName(numbers: string): Promise<string> {
+  const [, name] = /^DEVNAME=(.*)$/m.exec((await readKernelFile(`/sys/dev/block/${numbers}/uevent`)) ?? '') ?? [];
+  return name === undefined ? numbers : `/dev/${name}`;
 }
