@@ -19,7 +19,6 @@ export interface Meter {
 export interface Expression {
   /** @throws ExpressionError, with the reason in the words of upstream: `no such key: min` */
   evaluate(variables: Variables, meter?: Meter): unknown;
-  /** Whether the expression refers to a variable. */
   uses(variable: string): boolean;
 }
 

@@ -1,6 +1,5 @@
 import { type MethodDefinition, status } from '@grpc/grpc-js';
 import { clusterService, type etcdserverpb, maintenanceService } from '#protocols/etcd';
-import { type Clock } from '#machinery';
 import { type ConnectOperatorOptions } from '../src/connect-options';
 import { type Member } from '../src/membership/membership';
 import { type MemberStatus, type StoreOperator } from '../src/store-operator';
@@ -16,19 +15,13 @@ const KEEP_ALIVE_MS = 10_000;
 export class RemoteOperator implements StoreOperator {
   readonly endpoint: string;
   private readonly connection: Connection;
-  private readonly clock: Clock;
   private readonly timeoutMs: number;
   private readonly closed = new AbortController();
 
-  constructor({
-    endpoint,
-    tls,
-    clock,
-    requestTimeoutMs: timeoutMs = DEFAULT_REQUEST_TIMEOUT_MS,
-  }: ConnectOperatorOptions) {
+  constructor(private readonly options: ConnectOperatorOptions) {
+    const { endpoint, tls, clock, requestTimeoutMs = DEFAULT_REQUEST_TIMEOUT_MS } = options;
     this.endpoint = endpoint;
-    this.clock = clock;
-    this.timeoutMs = timeoutMs;
+    this.timeoutMs = requestTimeoutMs;
     this.connection = new Connection(endpoint, tls, clock, KEEP_ALIVE_MS, () => undefined);
   }
 
@@ -84,12 +77,12 @@ export class RemoteOperator implements StoreOperator {
       isSilent = true;
       stream.cancel();
     };
-    let timer = this.clock.setTimer(this.timeoutMs, onTimeout);
+    let timer = this.options.clock.setTimer(this.timeoutMs, onTimeout);
     try {
       for await (const { blob } of stream as AsyncIterable<etcdserverpb.SnapshotResponse>) {
         timer.cancel();
         yield blob;
-        timer = this.clock.setTimer(this.timeoutMs, onTimeout);
+        timer = this.options.clock.setTimer(this.timeoutMs, onTimeout);
       }
     } catch (error) {
       throw isSilent ? storeErrors.timedOut() : toStoreError(error);

@@ -1,6 +1,5 @@
 export type HealthEndpoint = 'healthz' | 'livez' | 'readyz';
 
-/** One check of the health endpoints. */
 export interface HealthCheck {
   readonly name: string;
   /** Throws or rejects if the check fails. */

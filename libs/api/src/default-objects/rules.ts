@@ -21,7 +21,6 @@ export function urls(verbs: string, paths: string): PolicyRule {
   return { verbs: verbs.split(' '), nonResourceURLs: paths.split(' ') };
 }
 
-/** The rule for components that record Events. */
 export const recordEvents = rule('create patch update', 'core events.k8s.io', 'events');
 
 /** The rules for a component whose replicas are the endpoints of a Service (`#serving/announcer`). */

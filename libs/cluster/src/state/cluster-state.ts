@@ -13,7 +13,6 @@ export interface OpenedStore {
   close(): Promise<void>;
 }
 
-/** The persistent state of a cluster. */
 export interface ClusterState {
   /** Directory for the files of pods. */
   readonly root: string;

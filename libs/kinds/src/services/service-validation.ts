@@ -55,7 +55,6 @@ function validateService({ spec: own = {} }: DeepReadonly<Service>, old?: DeepRe
   return [...errors, ...validatePortsTogether(own), ...validateLoadBalancer(own, old?.spec), ...validateTraffic(own)];
 }
 
-/** Validates fields that depend on the type. */
 function validateType(own: DeepReadonly<ServiceSpec>): FieldError[] {
   const errors: FieldError[] = [];
   const { type, clusterIPs = [] } = own;
