@@ -29,7 +29,7 @@ export function chooseRanges(
   if (runtime === 'fake' || isOwn || !isRouted(clusterCidr)) return ranges;
   if (isChosen(ranges)) {
     throw new UserError(
-      `the snapshot's clusterCidr ${clusterCidr} is in use on this machine; remove the cluster that has it with nestor down --purge`,
+      `the snapshot's clusterCidr ${clusterCidr} is in use on this machine; remove the cluster that has it with nestor down --purge --name NAME`,
     );
   }
   const fits = current !== undefined && !isChosen(current) && current.podPrefix === ranges.podPrefix;
@@ -87,7 +87,7 @@ async function rewrite(store: KeyValueStore, prefix: string, translate: (text: s
     const text = Buffer.from(value).toString('latin1');
     if (text.startsWith('k8s:enc:')) {
       throw new UserError(
-        `the snapshot's addresses are in use on this machine, and cannot be changed because ${prefix} is encrypted; remove the cluster that has them with nestor down --purge`,
+        `the snapshot's addresses are in use on this machine, and cannot be changed because ${prefix} is encrypted; remove the cluster that has them with nestor down --purge --name NAME`,
       );
     }
     // Only allocations and IPAddresses are named by an address. A node may have a name that looks like one.

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import {
+  commandFor,
   type DataDirectory,
   describeVolumes,
   lockDirectory,
@@ -43,7 +44,8 @@ export async function swapRestore(directory: DataDirectory, warn: (message: stri
   const move = (name: string, from: string, to: string): Promise<void> =>
     rename(join(from, name), join(to, name)).catch(ignoreMissing);
   const lock = await lockDirectory(directory);
-  if (lock === undefined) throw new UserError(`a cluster has started on ${root}; stop it with nestor down`);
+  if (lock === undefined)
+    throw new UserError(`a cluster has started on ${root}; stop it with ${commandFor(directory, 'down')}`);
   try {
     if (existsSync(unpacked)) {
       await removeContainers(directory);

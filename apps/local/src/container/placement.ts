@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { release } from 'node:os';
-import { type DataDirectory, runtimeCandidates } from '#cluster';
+import { commandFor, type DataDirectory, runtimeCandidates } from '#cluster';
 import { UserError } from '#machinery';
 import { Engine, type EngineAddress, engineName, engineOfHost, engineOfUser, RuntimeError } from '#runtime';
 import { type ClusterConfig } from '../../../composition';
@@ -83,9 +83,12 @@ function userEngine(): EngineAddress {
   }
 }
 
-function cannotMove({ root }: DataDirectory, place: string): UserError {
+function cannotMove(directory: DataDirectory, place: string): UserError {
+  const steps = ['snapshot save NAME', 'down --purge', 'snapshot restore NAME'].map((step) =>
+    commandFor(directory, step),
+  );
   return new UserError(
-    `the data of the cluster in ${root} is ${place}. Create another cluster with --name, or move this one: nestor snapshot save NAME, nestor down --purge, nestor snapshot restore NAME`,
+    `the data of the cluster in ${directory.root} is ${place}. Create another cluster with --name, or move this one: ${steps.join(', ')}`,
   );
 }
 

@@ -1,3 +1,4 @@
+import { commandFor, dataDirectory } from '#cluster';
 import { UserError } from '#machinery';
 import { SettingsError } from '#process';
 import { StoreError } from '#store';
@@ -21,7 +22,7 @@ const WRITE_CALLS: ReadonlySet<string> = new Set(['write', 'writev', 'fsync', 'f
 /** Converts start errors that the user can fix to a `UserError`. Returns other errors unchanged. */
 export function explainStartError(error: unknown, { root }: { readonly root: string }): unknown {
   if (error instanceof StoreError && error.code === 'corrupt') {
-    const way = 'Restore the directory from a backup, or delete the cluster with nestor down --purge.';
+    const way = `Restore the directory from a backup, or delete the cluster with ${commandFor(dataDirectory(root), 'down --purge')}.`;
     return new UserError(`the data is damaged, and nothing was changed: ${error.message}\n${way}`, { cause: error });
   }
   if (error instanceof SettingsError) return new UserError(error.problems.join('\n'), { cause: error });

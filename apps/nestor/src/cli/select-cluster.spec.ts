@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
-import { directoryOfName } from '#cluster';
+import { commandFor, dataDirectory, directoryOfName } from '#cluster';
 import { program } from './cli';
 import { commandsOf } from './cluster-options';
 
@@ -88,6 +88,24 @@ it('prefers a flag to NESTOR_CLUSTER_NAME, and that to the default cluster', asy
   expect(await selectedBy('status')).toBe('ci');
   expect(await selectedBy('status --name dev')).toBe('dev');
   expect(await selectedBy('status --context dev')).toBe('dev');
+});
+
+it.each([undefined, 'ci', 'dev'])(
+  'advises a command for the same cluster, with NESTOR_CLUSTER_NAME=%s',
+  async (variable) => {
+    createClusters(['default', 'ci', 'dev'], 'dev');
+    if (variable !== undefined) process.env['NESTOR_CLUSTER_NAME'] = variable;
+    for (const name of ['default', 'dev']) {
+      const advice = commandFor(dataDirectory(directoryOfName(name)), 'down --purge');
+      expect(await selectedBy(advice.replace('nestor ', ''))).toBe(name);
+    }
+  },
+);
+
+it('says that --kubeconfig overrides --name', async () => {
+  createClusters(['dev'], 'dev');
+  await selectedBy('user list --name dev --kubeconfig other');
+  expect(notes).toEqual(['Note: --kubeconfig selects the cluster, not --name.']);
 });
 
 it('keeps the images and the store trio of the default directory reachable', async () => {

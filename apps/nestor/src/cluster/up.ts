@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import {
+  commandFor,
   ask,
   checkSocketPath,
   type ClusterReport,
@@ -69,8 +70,7 @@ async function reportRunning(
   if (output === 'json') printJson(summarize(directory, report));
   const { changesOf } = await import('../../../composition/index.js');
   const ignored = report.settings === undefined ? changes : changesOf(report.settings, config.values);
-  const title =
-    'It keeps its settings, so these changes are ignored. To apply them, run nestor down, and this command again:';
+  const title = `It keeps its settings, so these changes are ignored. To apply them, run ${commandFor(directory, 'down')}, and this command again:`;
   console.log(
     `A cluster is already running here.\n\n${describe(report, Date.now())}\n${describeChanges(`\n${title}`, ignored)}`.trimEnd(),
   );

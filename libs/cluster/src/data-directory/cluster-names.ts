@@ -47,7 +47,8 @@ export function pathDigest({ root }: DataDirectory): string {
 export function commandFor(directory: DataDirectory, command: string): string {
   const name = nameOf(directory);
   if (name === undefined) return `nestor ${command} --data-dir ${directory.root}`;
-  return name === defaultName ? `nestor ${command}` : `nestor ${command} --name ${name}`;
+  const isImplied = name === defaultName && process.env['NESTOR_CLUSTER_NAME'] === undefined;
+  return isImplied ? `nestor ${command}` : `nestor ${command} --name ${name}`;
 }
 
 /** The directories of the default cluster and of all named ones. They need not have a cluster. */

@@ -7,6 +7,7 @@ import { type CertificateRequest, keepPki } from '#pki';
 import { processUser } from '#process';
 import { connectStore, type KeyValueStore, type RestoreOptions, restoreSnapshot, StoreError } from '#store';
 import { type Logger, silentLogger } from '#telemetry';
+import { commandFor } from '../data-directory/cluster-names';
 import { type DataDirectory } from '../data-directory/data-directory';
 import { freePorts } from '../network/free-ports';
 import { type ClusterState, type OpenedStore, stateOnDisk } from './cluster-state';
@@ -46,7 +47,7 @@ export async function stateInStoreMembers(
 ): Promise<ClusterState> {
   if (!(await hasStoreMembers(directory)) && existsSync(directory.store)) {
     throw new UserError(
-      `the cluster in ${directory.root} was created without --ha, which cannot be changed; create another one with --ha and --data-dir, or delete it with nestor down --purge`,
+      `the cluster in ${directory.root} was created without --ha, which cannot be changed; create another one with --ha and --data-dir, or delete it with ${commandFor(directory, 'down --purge')}`,
     );
   }
   return {

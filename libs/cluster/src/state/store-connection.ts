@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { systemClock, UserError } from '#machinery';
 import { connectOperator, type ConnectTls, StoreError, type StoreOperator } from '#store';
+import { commandFor } from '../data-directory/cluster-names';
 import { dataDirectory } from '../data-directory/data-directory';
 import { readKnownServers, storeAddressOf } from '../servers/server-access';
 import { isServerDirectory, readServerIdentity, serverDirectory } from '../servers/server-directory';
@@ -28,8 +29,9 @@ const REQUEST_TIMEOUT_MS = 10_000;
 export async function findStore(options: StoreConnectionOptions): Promise<StoreAddress> {
   const address = await findMembers(options);
   if (address !== undefined) return address;
+  const directory = dataDirectory(options.dataDir);
   throw new UserError(
-    `${dataDirectory(options.dataDir).root} has no store members: create them with nestor up --ha or nestor store trio, or name others with --endpoints`,
+    `${directory.root} has no store members: create them with ${commandFor(directory, 'up --ha')} or ${commandFor(directory, 'store trio')}, or name others with --endpoints`,
   );
 }
 

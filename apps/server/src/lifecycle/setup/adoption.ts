@@ -25,7 +25,7 @@ export class LocalClusterAdoption {
     const refuse = (reason: string): never => {
       throw new UserError(`the cluster in ${root} cannot become a server: ${reason}`);
     };
-    const copy = 'Copy it with nestor snapshot save and sudo nestor snapshot restore';
+    const copy = `Copy it with ${commandFor(directory, 'snapshot save FILE')} and sudo nestor snapshot restore`;
     if ((await holderOf(directory)) !== undefined)
       refuse(`it is running. Stop it with ${commandFor(directory, 'down')}; its pods keep running`);
     if (existsSync(directory.membersFile)) refuse('it was created with --ha');

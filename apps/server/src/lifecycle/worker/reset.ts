@@ -98,7 +98,9 @@ async function findAgents(root: string): Promise<{ directory: string; folders: s
     const { own } = await inspectDirectory(directory);
     if (own.includes('cluster.json')) {
       if (directory === root)
-        throw new UserError(`${root} has a whole cluster; nestor down --purge or nestor server leave removes it`);
+        throw new UserError(
+          `${root} has a whole cluster; nestor down --purge or nestor server leave, with --data-dir ${root}, removes it`,
+        );
     } else {
       const folders = own.filter((name) => agentFolders.includes(name) || name.startsWith(deletedPrefix));
       // Images alone may wait for the first `nestor up`.
