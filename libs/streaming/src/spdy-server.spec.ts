@@ -39,3 +39,24 @@ test('a stream accepts no more data while the client does not read, and continue
   await Promise.all([finished, allSent]);
   expect(accepted).toBe(15 * 2 ** 16);
 });
+
+test('sends the reply to a stream that ends at once, before the socket may be closed', async () => {
+  const written: Buffer[] = [];
+  const read = (): void => undefined;
+  const clientSide: Duplex = new Duplex({ read, write: (chunk, _, done) => (serverSide.push(chunk), done()) });
+  const serverSide: Duplex = new Duplex({ read, write: (chunk: Buffer, _, done) => (written.push(chunk), done()) });
+  const server = await spdyServer(serverSide);
+  const opened = new Promise<SpdyStream>((resolve) => server.on('stream', resolve));
+  server.start(3.1);
+  const client = spdy.connection.create(clientSide, { protocol: 'spdy', isServer: false });
+  client.start(3.1);
+  client.request({ method: 'POST', path: '/', host: 'node', headers: {} }, () => undefined);
+  const stream = await opened;
+  await framesSent(server, serverSide);
+
+  stream.respond(200, {});
+  await new Promise<void>((resolve) => stream.end(() => resolve()));
+  await framesSent(server, serverSide);
+  const [synReply, endOfStream] = ['80030002', '0000000101000000'];
+  expect(Buffer.concat(written).toString('hex')).toMatch(new RegExp(`${synReply}.*${endOfStream}$`));
+});

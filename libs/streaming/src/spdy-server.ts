@@ -85,5 +85,7 @@ function limitControlFrames({ _spdyState: { parser } }: SpdyConnection): void {
 
 /** Resolves when all frames that were written so far have been passed to the socket, or when that has closed. */
 export async function framesSent({ _spdyState: { framer } }: SpdyConnection, socket: Duplex): Promise<void> {
-  while (!socket.destroyed && (framer.count > 0 || framer.readableLength > 0)) await delay(flushPollMs);
+  // The reply to a new stream is queued only after zlib has compressed its headers, on another thread.
+  const isSending = (): boolean => framer.compress.locked || framer.count > 0 || framer.readableLength > 0;
+  while (!socket.destroyed && isSending()) await delay(flushPollMs);
 }

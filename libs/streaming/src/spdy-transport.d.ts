@@ -27,6 +27,7 @@ declare module 'spdy-transport' {
       readonly framer: {
         readonly count: number;
         readonly readableLength: number;
+        readonly compress: { readonly locked: boolean };
         tick: () => boolean;
         tickSync: () => boolean;
       };
