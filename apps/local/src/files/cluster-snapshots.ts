@@ -170,7 +170,7 @@ function read(file: string, signal?: AbortSignal): Readable {
 }
 
 /**
- * Converts what the user can fix to a `UserError` that ends with `outcome`.
+ * Converts an error that the user can fix to a `UserError`, whose message ends with `outcome`.
  * @param path what was being read or written
  */
 function explain(error: unknown, path: string, outcome: string): unknown {

@@ -19,7 +19,7 @@ export interface BuildRequest {
   readonly context: string;
   /** Results of `checkedName`. */
   readonly names: readonly string[];
-  /** As the builder takes them. */
+  /** Further arguments of the build command, in the syntax of Docker, Podman or buildah. */
   readonly flags: readonly string[];
 }
 
