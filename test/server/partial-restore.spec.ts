@@ -136,7 +136,9 @@ describeWith(['nats', 'root', 'nft', 'ip', 'kubelet', 'cni', 'busybox'], 'nestor
 
   it('saves the store by itself, and gives no claim an empty volume from such a backup', async () => {
     const saved = await eventually(() => sh('ls /var/lib/nestor/server/store-backups/*.json'), START_MS);
-    await sh('nestor server backup store');
+    // A backup that is killed while it reads itself back leaves a file without a summary.
+    const unverified = saved.split('\n')[0]!.replace(/-\d{8}T(.*)\.json$/, '-20200101T$1');
+    await sh(`touch ${unverified}; nestor server backup store; test ! -e ${unverified}`);
     const newest = '$(ls /var/lib/nestor/server/store-backups/*.json | tail -1 | sed s/.json$//)';
     expect(await sh(`echo ${newest}.json`)).not.toBe(saved);
     await expect(restore('-n shop --as empty', newest)).rejects.toThrow('the backup has no data of its volume');

@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, constants, existsSync, fstatSync, ftruncateSync, openSync } from 'node:fs';
-import { chown, type FileHandle, mkdir, open, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { closeSync, constants, existsSync, openSync } from 'node:fs';
+import { chown, type FileHandle, mkdir, open, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Clock, delay, pollUntil } from '#machinery';
+import { type Clock, delay, PeriodicTask, pollUntil } from '#machinery';
 import { type PostgresServer, type ServerAddress } from '#process';
-import { readOptional, SupervisedProcess } from '#host';
+import { ignoreMissing, readOptional, SupervisedProcess } from '#host';
 import { type Logger, type RunningComponent } from '#telemetry';
 import { type Account, chooseAccount } from './account';
 import { PostgresError } from './postgres-error';
@@ -29,6 +29,7 @@ const RESTART_MS = 100;
 const LONGEST_RESTART_MS = 10_000;
 const STOP_MS = 20_000;
 const MAX_LOG_BYTES = 10 << 20;
+const LOG_CHECK_MS = 60_000;
 const PORT = 5432;
 
 /**
@@ -39,6 +40,7 @@ export class LocalServer implements PostgresServer, RunningComponent {
   readonly name = 'postgres';
   private readonly data: string;
   private readonly sockets: string;
+  private logLimiter: PeriodicTask | undefined;
   private starting: Promise<ServerAddress> | undefined;
   private server: SupervisedProcess | undefined;
   private socketFolder: FileHandle | undefined;
@@ -63,6 +65,7 @@ export class LocalServer implements PostgresServer, RunningComponent {
     this.isStopping = true;
     await this.starting?.catch(() => undefined);
     await this.server?.stop();
+    await this.logLimiter?.stop();
     await this.socketFolder?.close();
     this.socketFolder = undefined;
   }
@@ -121,6 +124,7 @@ export class LocalServer implements PostgresServer, RunningComponent {
   private async run(programs: Programs, account: Account, deadline: number): Promise<void> {
     const { clock, directory, logger } = this.options;
     const logFile = join(directory, 'postgres.log');
+    await limitLog(logFile);
     let wasReady = false;
     const server: SupervisedProcess = new SupervisedProcess({
       spawn: () => this.spawnServer(programs, account, logFile),
@@ -133,13 +137,16 @@ export class LocalServer implements PostgresServer, RunningComponent {
       clock,
     });
     this.server = server;
+    this.logLimiter = new PeriodicTask(clock, LOG_CHECK_MS, () =>
+      limitLog(logFile).catch((err: unknown) => logger.warn({ err, logFile }, 'cannot truncate the log of PostgreSQL')),
+    );
     while (!this.isStopping) {
       server.start();
       await pollUntil(clock, { timeoutMs: deadline - clock.monotonic(), intervalMs: POLL_MS }, async () => {
         wasReady = server.pid !== undefined && (await isReady(this.data, server.pid)) && server.pid !== undefined;
         return wasReady || server.pid === undefined;
       });
-      if (wasReady) return;
+      if (wasReady) return this.logLimiter.start();
       await delay(clock, RESTART_MS);
       await server.stop();
       // Processes of a killed server may hold its memory for a moment.
@@ -153,7 +160,6 @@ export class LocalServer implements PostgresServer, RunningComponent {
     const log = openSync(logFile, 'a', 0o600);
     let data: number | undefined;
     try {
-      if (fstatSync(log).size > MAX_LOG_BYTES) ftruncateSync(log);
       data = openSync(this.data, constants.O_RDONLY | constants.O_DIRECTORY);
       const options = ['-k', '/proc/self/fd/4', ...serverArguments];
       return this.spawn(programs, account, 'postgres', options, [data, this.socketFolder?.fd ?? -1], log);
@@ -206,6 +212,10 @@ async function makeFolder(path: string, { ids }: Account): Promise<void> {
 
 function openFolder(path: string): Promise<FileHandle> {
   return open(path, constants.O_RDONLY | constants.O_DIRECTORY);
+}
+
+async function limitLog(file: string): Promise<void> {
+  if (((await stat(file).catch(ignoreMissing))?.size ?? 0) > MAX_LOG_BYTES) await truncate(file);
 }
 
 async function isStillInUse(logFile: string): Promise<boolean> {

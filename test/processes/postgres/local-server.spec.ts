@@ -113,6 +113,14 @@ describeWith(['postgres'], "the cluster's own PostgreSQL server", () => {
     }
   });
 
+  it('empties a log that exceeds 10 MiB while the server runs', async () => {
+    const setTimer: Clock['setTimer'] = (ms, callback) => clock.setTimer(ms === 60_000 ? 10 : ms, callback);
+    await createServer({ clock: { ...clock, setTimer } }).address();
+    const log = join(directory, 'postgres.log');
+    writeFileSync(log, Buffer.alloc(11 << 20));
+    await eventually(() => expect(statSync(log).size).toBeLessThan(1 << 20));
+  });
+
   it('replaces the server of a process that was killed', async () => {
     await startWith(new FakeClock());
     const orphan = pid();

@@ -48,6 +48,10 @@ export function backupName(cluster: string, createdAt: string, isEncrypted: bool
   return `nestor-${cluster}-${createdAt.replace(/[-:.]/g, '')}.tar${isEncrypted ? '.enc' : ''}`;
 }
 
+export function isBackupOf(cluster: string, file: string): boolean {
+  return ownFile.exec(file)?.[1] === file && file.startsWith(`nestor-${cluster}-`);
+}
+
 export function writeSummary(location: BackupLocation, summary: BackupSummary): Promise<void> {
   return location.write(`${summary.name}.json`, (write) => write(Buffer.from(`${JSON.stringify(summary, null, 2)}\n`)));
 }

@@ -28,6 +28,7 @@ import {
   backupName,
   type BackupSummary,
   describeGaps,
+  isBackupOf,
   writeSummary,
 } from './backup-catalog';
 import { type BackupState, readState, writeState } from './backup-state';
@@ -113,6 +114,8 @@ export function takeStoreBackup(server: LocalServer, request: BackupRequest): Pr
     const createdAt = new Date(systemClock.now()).toISOString();
     const name = backupName(server.cluster.name, createdAt, backupKeyFile !== undefined);
     const summary = await writeVerified(server, location, { name, createdAt }, { ...request, skipsVolumes: true });
+    const own = (await location.list()).filter((file) => isBackupOf(server.cluster.name, file));
+    await deleteUnverified(location, own, request.say);
     // No older backup here has the missing volumes either, so none is to be kept for them.
     await applyRetention(location, { ...summary, missingVolumes: [] }, storeBackupRetention, request.say);
     return summary;

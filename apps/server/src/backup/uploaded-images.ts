@@ -15,8 +15,9 @@ export async function* packUploads(
   onProblem: (message: string) => void,
 ): AsyncGenerator<Buffer> {
   const access = await readCredentials({ dataDir: root });
-  const { items = [] } =
-    (await withCluster(access, (client) => ignoring(client.list(uploadedImages), 'NotFound'))) ?? {};
+  const list = async (namespace?: string) =>
+    (await withCluster(access, (api) => ignoring(api.list(uploadedImages, { namespace }), 'NotFound')))?.items ?? [];
+  const items = await list();
   if (items.length > 0) yield packDirectory('uploads');
   for (const [namespace, images] of groupBy(items, ({ metadata }) => metadata?.namespace ?? '')) {
     yield packDirectory(`uploads/${namespace}`);
@@ -25,9 +26,11 @@ export async function* packUploads(
       images.flatMap(({ spec }) => blobsOf(spec.versions).map((digest) => [digest, spec.image] as const)),
     );
     for (const [digest, image] of owners) {
-      const blob = await client.download(digest).catch((error: unknown) => {
+      const blob = await client.download(digest).catch(async (error: unknown) => {
         if (!hasReason(error, 'ServiceUnavailable', 'NotFound', 'RequestEntityTooLarge')) throw error;
-        onProblem(`${namespace}: the image ${image} is incomplete: ${errorMessage(error)}`);
+        // The servers remove unused versions also during a backup.
+        if ((await list(namespace)).some(({ spec }) => blobsOf(spec.versions).includes(digest)))
+          onProblem(`${namespace}: the image ${image} is incomplete: ${errorMessage(error)}`);
       });
       if (blob === undefined) continue;
       try {
