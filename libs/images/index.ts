@@ -1,4 +1,5 @@
 /** Container images without an engine: registry client, layers and store. See README.md. */
+export { removeGarbage } from './src/garbage';
 export { type ImageProgress } from './src/image-adder';
 export { type ImageConfig } from './src/image-config';
 export {
@@ -8,9 +9,10 @@ export {
   type ImageCollection,
   type ImageContent,
   type ImageCredentials,
+  isUploadName,
 } from './src/image-service';
 export { adoptImages, type ImageSelection, selectImages } from './src/image-transfer';
-export { ImageStore, readImageConfig } from './src/image-store';
+export { diskOf, ImageStore, readImageConfig } from './src/image-store';
 export { lowerFile, resolveLowerPath } from './src/layers/lower-layers';
 export { builtMarker } from './src/local/built-marker';
 export { dockerArchive, fileArchive, type ImageFile, type LocalImage } from './src/local/docker-archive';

@@ -151,6 +151,8 @@ export interface GatewayConfig {
   readonly nodePortRange: readonly [number, number];
   /** How long Events are kept; 0: until they are deleted. Default: an hour. */
   readonly eventTtlMs?: number;
+  /** How long the store keeps old revisions. Default: five minutes. */
+  readonly storeHistoryMs?: number;
   readonly serviceAccounts: {
     readonly issuer: string;
     /** Tokens of these issuers are accepted too. */
@@ -215,6 +217,8 @@ export interface GatewayConfig {
     readonly directory: string;
     /** For each namespace. */
     readonly limitBytes: number;
+    /** An unused version stays this long, because a workload that is pinned to it may be about to be stored or restored. */
+    readonly unusedMs: number;
     /** SERVERS_FILE, and the URL of this gateway. */
     readonly cluster: { readonly file: string; readonly gateway: string };
   };

@@ -92,8 +92,9 @@ export function gatewayConfig(
   const { SERVERS_FILE: file, SUPERVISOR_PORT: supervisorPort, UPLOADS_DIR: directory } = settings;
   if (directory !== undefined && (file === undefined || kubeletClient === undefined))
     throw new SettingsError(['UPLOADS_DIR needs SERVERS_FILE and KUBELET_CLIENT_CERT_FILE.']);
+  if (settings.STORE_HISTORY < 5_000) throw new SettingsError(['STORE_HISTORY must be at least 5s.']);
   const cluster = file === undefined ? undefined : { file, gateway: `https://${address}:${port}` };
-  const limitBytes = settings.UPLOADS_LIMIT * 2 ** 20;
+  const limits = { limitBytes: settings.UPLOADS_LIMIT * 2 ** 20, unusedMs: settings.UPLOADS_RETENTION };
   const agents = kubeletClient === undefined ? undefined : () => ({ ...kubeletClient, caPem: agentCa });
   return {
     host,
@@ -108,6 +109,7 @@ export function gatewayConfig(
     loopbackAlias: settings.LOOPBACK_ALIAS,
     serviceCidrs: settings.SERVICE_CIDR,
     nodePortRange: settings.NODE_PORT_RANGE,
+    storeHistoryMs: settings.STORE_HISTORY,
     eventTtlMs: settings.EVENT_TTL,
     serviceAccounts: {
       issuer,
@@ -128,7 +130,7 @@ export function gatewayConfig(
       : { bus: { accountSeed, actsAs, cluster, servers: settings.NATS_ADVERTISE_URL ?? settings.NATS_URL } }),
     shutdownDelayMs: settings.SHUTDOWN_DELAY,
     ...(agents === undefined ? {} : { agents }),
-    ...(directory && cluster && { uploads: { directory, cluster, limitBytes } }),
+    ...(directory && cluster && { uploads: { directory, cluster, ...limits } }),
     ...(proxyClient === undefined || proxyCa === undefined
       ? {}
       : { frontProxy: { caPem: proxyCa, keyPair: () => proxyClient } }),

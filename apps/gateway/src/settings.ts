@@ -26,6 +26,7 @@ export const settings = {
   },
   ...admissionSettings,
   EVENT_TTL: { kind: 'duration', default: '1h', help: 'how long Events are kept; 0: until they are deleted' },
+  STORE_HISTORY: { kind: 'duration', default: '5m', help: 'how long the store keeps old revisions; at least 5s' },
   NODE_PORT_RANGE: { kind: 'range', default: '30000-32767', help: 'port range of node ports' },
   SERVICE_ACCOUNT_ISSUER: {
     kind: 'string',
@@ -65,6 +66,7 @@ export const settings = {
   },
   ...auditSettings,
   ...encryptionSettings,
+  UPLOADS_RETENTION: { kind: 'duration', default: '10m', help: 'how long unused versions of uploaded images are kept' },
   UPLOADS_LIMIT: {
     kind: 'integer',
     default: '20480',

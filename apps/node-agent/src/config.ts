@@ -108,7 +108,12 @@ export function withDefaults(config: NodeAgentConfig) {
     maxPods: config.maxPods ?? 110,
     usesHostFilesystem: config.usesHostFilesystem ?? true,
     reachesPods: config.reachesPods ?? true,
-    imageGarbage: { ...defaultGarbagePolicy, ...config.imageGarbage },
+    imageGarbage: {
+      ...defaultGarbagePolicy,
+      ...config.imageGarbage,
+      // Only in a cluster of servers: the engine of a local cluster is the developer's own.
+      ...(config.gateways && { engineRecordsFile: path.join(config.dataDir, 'nodes', config.nodeName, 'images.json') }),
+    },
     /** The node's files, in the layout of the kubelet's directory: `plugins`, `plugins_registry`, `pods/<uid>/volumes`. */
     directory: path.join(config.dataDir, 'nodes', config.nodeName),
     /** See `redirectKubeletPath`. */

@@ -26,9 +26,10 @@ export const nodeSettings = {
   IMAGE_GC_HIGH_THRESHOLD: {
     kind: 'integer',
     default: '85',
-    help: 'disk usage in percent that starts the removal of unused images (RUNTIME native); 100: never',
+    help: 'disk usage in percent that starts the removal of unused images; 100: never',
   },
   IMAGE_GC_LOW_THRESHOLD: { kind: 'integer', default: '80', help: 'disk usage in percent at which the removal stops' },
+  IMAGE_GC_UPLOAD_AGE: { kind: 'duration', default: '1h', help: 'how long a node keeps an unused uploaded image' },
   MINIMUM_IMAGE_TTL_DURATION: {
     kind: 'duration',
     default: '2m',
@@ -77,11 +78,12 @@ function garbagePolicyOf({
   IMAGE_GC_HIGH_THRESHOLD: highThresholdPercent,
   IMAGE_GC_LOW_THRESHOLD: lowThresholdPercent,
   MINIMUM_IMAGE_TTL_DURATION: minimumAgeMs,
+  IMAGE_GC_UPLOAD_AGE: unusedUploadMs,
 }: NodeSettings): GarbagePolicy {
   if (lowThresholdPercent < 0 || highThresholdPercent > 100 || lowThresholdPercent >= highThresholdPercent) {
     throw new SettingsError([
       'IMAGE_GC_HIGH_THRESHOLD must be at most 100, and IMAGE_GC_LOW_THRESHOLD less than it, and not less than 0.',
     ]);
   }
-  return { highThresholdPercent, lowThresholdPercent, minimumAgeMs };
+  return { highThresholdPercent, lowThresholdPercent, minimumAgeMs, unusedUploadMs };
 }

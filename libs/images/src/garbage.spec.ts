@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { type ImageRecord } from './catalog';
 import { defaultGarbagePolicy } from './image-service';
-import { bytesToFree, collectable, onlyIn } from './garbage';
+import { bytesToFree, collectable, onlyIn, removeGarbage } from './garbage';
 import { findImage, withImage, withoutName } from './image-names';
 
 const hex = (letter: string): string => letter.repeat(64);
@@ -43,6 +43,28 @@ test('collects the least recently used images first', () => {
     image('0', { tags: ['example.test/loaded:1'] }),
   ];
   expect(collectable(images, 10, 100).map(({ id }) => id[7])).toEqual(['c', 'b', 'a']);
+});
+
+test.each([
+  ['an empty disk, removes only the copies of uploads that were long unused', 100, 'a'],
+  ['a full disk, removes unused uploads like pulled images', 0, 'abf'],
+])('on %s', async (_, availableBytes, expected) => {
+  const tags = ['nestor.local/uploads/shop:1'];
+  const images = [
+    image('a', { tags }),
+    image('b', { tags: ['example.test/pulled:1'], digests: ['example.test/pulled@sha256:1'] }),
+    image('c', { tags, users: ['container'] }),
+    image('d', { tags: [...tags, 'example.test/also-loaded:1'] }),
+    image('e', { tags: ['example.test/loaded:1'] }),
+    image('f', { tags, lastUsedAt: 51 }),
+  ];
+  const policy = { ...defaultGarbagePolicy, minimumAgeMs: 0, unusedUploadMs: 50 };
+  const disk = { capacityBytes: 100, availableBytes };
+  const result = await removeGarbage(images, { policy, now: 100, disk }, async ({ id }) => ({
+    images: [id],
+    freedBytes: 1,
+  }));
+  expect(result.images.map((id) => id[7]).join('')).toBe(expected);
 });
 
 test('removing images keeps the layers that others share', () => {

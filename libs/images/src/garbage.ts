@@ -1,5 +1,7 @@
-import { type DiskUsage, type GarbagePolicy } from './image-service';
+import { type DiskUsage, type GarbagePolicy, type ImageCollection, isUploadName } from './image-service';
 import { type ImageRecord } from './catalog';
+
+type Candidate = Omit<ImageRecord, 'blobs' | 'layers' | 'sizeBytes' | 'config'>;
 
 /** How many bytes must be freed to reach the low threshold; 0 while disk usage is below the high threshold. */
 export function bytesToFree({ capacityBytes, availableBytes }: DiskUsage, policy: GarbagePolicy): number {
@@ -12,12 +14,31 @@ export function bytesToFree({ capacityBytes, availableBytes }: DiskUsage, policy
 /**
  * The images that garbage collection may remove, in the kubelet's order: least recently used first, then oldest first. Excludes
  * images that are pinned, in use, or younger than the minimum age, and named images that were loaded, which no pull brings back.
+ * The servers bring uploaded images back.
  */
-export function collectable(images: readonly ImageRecord[], minimumAgeMs: number, now: number): ImageRecord[] {
+export function collectable(images: readonly Candidate[], minimumAgeMs: number, now: number): Candidate[] {
   return images
     .filter(({ isPinned, users, createdAt }) => !isPinned && users.length === 0 && now - createdAt >= minimumAgeMs)
-    .filter(({ tags, digests }) => digests.length > 0 || tags.length === 0)
+    .filter(({ tags, digests }) => digests.length > 0 || tags.every(isUploadName))
     .sort((one, other) => one.lastUsedAt - other.lastUsedAt || one.createdAt - other.createdAt);
+}
+
+/** Removes images until the disk is at the low threshold, and the copies of uploaded images that were unused for too long. */
+export async function removeGarbage(
+  images: readonly Candidate[],
+  { policy, now, disk, freedBytes = 0 }: { policy: GarbagePolicy; now: number; disk: DiskUsage; freedBytes?: number },
+  remove: (image: Candidate) => Promise<Pick<ImageCollection, 'images' | 'freedBytes'>>,
+): Promise<ImageCollection> {
+  const result = { disk, wantedBytes: bytesToFree(disk, policy), freedBytes, images: [] as string[] };
+  for (const image of collectable(images, policy.minimumAgeMs, now)) {
+    const isUpload = image.tags.length > 0 && image.tags.every(isUploadName);
+    const hasExpired = isUpload && now - image.lastUsedAt >= (policy.unusedUploadMs ?? Infinity);
+    if (result.freedBytes >= result.wantedBytes && !hasExpired) continue;
+    const removed = await remove(image);
+    result.images.push(...removed.images);
+    result.freedBytes += removed.freedBytes;
+  }
+  return result;
 }
 
 /** The layers and blobs that the removed images do not share with the kept ones. */

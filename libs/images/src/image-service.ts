@@ -11,6 +11,10 @@ export interface ImageStatus {
   readonly username?: string;
 }
 
+/** The start of the name that a node gives to its copy of an uploaded image. */
+export const uploadNamePrefix = 'nestor.local/uploads/';
+export const isUploadName = (tag: string): boolean => tag.startsWith(uploadNamePrefix);
+
 /** The kubelet's settings for image garbage collection. */
 export interface GarbagePolicy {
   /**
@@ -21,6 +25,10 @@ export interface GarbagePolicy {
   readonly lowThresholdPercent: number;
   /** Younger images are kept (`imageMinimumGCAge`). */
   readonly minimumAgeMs: number;
+  /** A copy of an uploaded image is removed when it was unused for this long, however empty the disk is. Default: no limit. */
+  readonly unusedUploadMs?: number;
+  /** The file that records which images the node has brought to an engine. Without it, an engine's images are not collected. */
+  readonly engineRecordsFile?: string;
 }
 
 export const defaultGarbagePolicy: GarbagePolicy = {

@@ -222,7 +222,7 @@ export class ImageStore {
   }
 }
 
-async function diskOf(directory: string): Promise<DiskUsage> {
+export async function diskOf(directory: string): Promise<DiskUsage> {
   const { bsize, blocks, bavail } = await fs.statfs(directory);
   return { capacityBytes: bsize * blocks, availableBytes: bsize * bavail };
 }

@@ -3,7 +3,7 @@ import { RuntimeError } from '#host';
 import { type DiskUsage, type GarbagePolicy, type ImageCollection } from './image-service';
 import { type Catalog, type ImageRecord } from './catalog';
 import { type BlobStore } from './content/blob-store';
-import { bytesToFree, collectable, onlyIn } from './garbage';
+import { bytesToFree, collectable, onlyIn, removeGarbage } from './garbage';
 import { findImage, withoutName } from './image-names';
 import { type LayerStore } from './layers/layer-store';
 
@@ -59,21 +59,12 @@ export class Reclaimer {
   /** Frees space according to the policy: first layers and blobs without an image, then unused images. */
   async collect(policy: GarbagePolicy): Promise<ImageCollection> {
     const disk = await this.options.disk();
-    const wanted = bytesToFree(disk, policy);
-    if (wanted === 0) return { disk, wantedBytes: 0, freedBytes: 0, images: [] };
-    let freed = await this.sweep();
-    const gone: string[] = [];
-    const candidates = collectable(await this.options.catalog.read(), policy.minimumAgeMs, this.options.clock.now());
-    for (const { id } of candidates) {
-      if (freed >= wanted) break;
-      // Checked again, because a container may have started to use the image.
-      const removed = await this.removeImages((images) =>
-        images.filter((image) => image.id !== id || image.users.length > 0),
-      );
-      gone.push(...removed.images);
-      freed += removed.freedBytes;
-    }
-    return { disk, wantedBytes: wanted, freedBytes: freed, images: gone };
+    const freedBytes = bytesToFree(disk, policy) > 0 ? await this.sweep() : 0;
+    const now = this.options.clock.now();
+    return removeGarbage(await this.options.catalog.read(), { policy, now, disk, freedBytes }, ({ id }) =>
+      // Checked again, because the image may have got a container or a name of its own.
+      this.removeImages((images) => images.filter((one) => one.id !== id || collectable([one], 0, now).length === 0)),
+    );
   }
 
   /** Removes layers and blobs without an image, unless they are so young that a pull may be about to use them. */

@@ -368,8 +368,8 @@ export interface ContainerRuntime {
   addImage?(name: string, image: ImageContent): Promise<void>;
   removeImage(image: string): Promise<void>;
   /**
-   * Removes unused images, the least recently used first, if disk usage exceeds the policy's high threshold. Undefined: others
-   * use the runtime's images too, so none is collected.
+   * Removes unused images, the least recently used first, if disk usage exceeds the policy's high threshold. Undefined: the
+   * runtime collects no images with this policy.
    */
   collectImages(policy: GarbagePolicy): Promise<ImageCollection | undefined>;
   /**

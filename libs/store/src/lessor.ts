@@ -4,10 +4,10 @@ import { storeErrors } from './errors';
 import { type Lease, type Leases } from './mvcc/leases';
 
 /**
- * As in etcd's lessor: interval at which the remaining TTL of long leases is checkpointed, and delay before a failed
- * revoke is retried.
+ * Interval at which the remaining TTL of long leases is checkpointed, and delay before a failed revoke is retried.
+ * With etcd's five minutes, no Event would expire on a server that restarts every few minutes.
  */
-const CHECKPOINT_INTERVAL_MS = 5 * 60_000;
+const CHECKPOINT_INTERVAL_MS = 60_000;
 const REVOKE_RETRY_MS = 3_000;
 
 export interface LeaseProposer {

@@ -82,14 +82,14 @@ describe('the store on disk', () => {
     let clock = new FakeClock();
     let store = await open(directory, { clock });
     await store.leaseGrant(1000, 1n);
-    await clock.advance(5 * 60_000 + 1);
+    await clock.advance(60_000 + 1);
     // A write after the checkpoint in the log.
     await store.put({ key: 'a', value: value(1) });
     await store.close();
 
     clock = new FakeClock();
     store = await open(directory, { clock });
-    expect((await store.leaseStatus(1n)).ttl).toBe(700);
+    expect((await store.leaseStatus(1n)).ttl).toBe(940);
     expect(await store.leaseKeepAlive(1n)).toBe(1000);
     await store.close();
     store = await open(directory);

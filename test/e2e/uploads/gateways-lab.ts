@@ -111,7 +111,7 @@ export class GatewaysLab {
         groupsOf: () => groups.admin,
         tokens: Object.entries(groups).map(([user, own]) => ({ token: user, user, uid: user, groups: own })),
         agents: () => ({ ...peer, caPem: ca.certificatePem }),
-        uploads: { directory: this.path(index), limitBytes: 4 * 2 ** 20, cluster },
+        uploads: { directory: this.path(index), limitBytes: 4 * 2 ** 20, unusedMs: 600_000, cluster },
       },
       { store, bus, clock: { ...systemClock, now: () => Date.now() + this.skippedMs }, logger: silentLogger() },
     );

@@ -197,6 +197,19 @@ describeWith(['root'], 'uploaded images', () => {
     expect(other.spec?.template.metadata?.annotations).toBeUndefined();
   });
 
+  it('frees a version whose retention has ended during a restart of all servers', async () => {
+    const old = await lab.upload(namespace, [one]);
+    const current = await lab.upload(namespace, [two]);
+    await eventually(async () =>
+      expect(JSON.stringify(await readCopiesReport(lab.path(0)))).toContain(`${namespace} ${app} ${old.id}`),
+    );
+    expect(await versions()).toEqual([current.id, old.id]);
+    await lab.stop(0, 1, 2);
+    lab.skippedMs = 600_000;
+    await lab.startAll();
+    await eventually(async () => expect(await versions()).toEqual([current.id]));
+  });
+
   it('keeps the versions that a rollout history uses, and frees the others', async () => {
     const metadata = { namespace, name: 'app' };
     const { id } = await lab.upload(namespace, [one]);

@@ -1,9 +1,10 @@
 /** @needs docker */
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { connectToDocker, createDockerRuntime, type DockerRuntime } from '#runtime';
 import { systemClock } from '#machinery';
@@ -12,7 +13,8 @@ import { silentLogger } from '#telemetry';
 import { describeWith } from '../../tools/requirements';
 import { configOf, layerOf } from '../../e2e/uploads/layers';
 import { containerOf, describeContainerRuntime, sandboxOf } from './container-runtime.contract';
-import { digestOf } from './images/made-image';
+import { FakeRegistry } from './images/fake-registry';
+import { digestOf, imageOf } from './images/made-image';
 import { describePods, Pods, until } from './pods.contract';
 import { SocketProxy } from './socket-proxy';
 
@@ -115,6 +117,46 @@ describeWith(['docker', 'root'], 'pods on Docker', () => {
     expect(await runtime.imageStatus(nameOf(1))).toBeDefined();
     expect(await runtime.imageStatus(nameOf(2))).toBeUndefined();
     for (const version of [0, 1]) await runtime.removeImage(nameOf(version));
+  });
+
+  test('collects only the unused images that it has brought to the engine, also after a restart', async () => {
+    const docker = (...args: string[]): Promise<unknown> => promisify(execFile)('docker', args);
+    const never = { highThresholdPercent: 101, lowThresholdPercent: 0, minimumAgeMs: 0 };
+    const policy = { ...never, engineRecordsFile: join(directory, 'engine.json') };
+    const registry = await FakeRegistry.start();
+    const restarted = makeRuntime();
+    const upload = (tag: string): string => `nestor.local/uploads/${own}:${tag}`;
+    const pulled = (tag: string): string => `${registry.host}/app:${tag}`;
+    const uploads = ['unused', 'used', 'renamed'].map(upload);
+    const all = [...uploads, pulled('own'), pulled('foreign')];
+    const missing = async (): Promise<string[]> => {
+      const present = (await runtime.listImages()).flatMap(({ tags }) => tags);
+      return all.filter((name) => !present.includes(name));
+    };
+    try {
+      await runtime.collectImages(policy);
+      for (const name of uploads) {
+        const layer = layerOf(`${cluster} ${name}`);
+        const openLayer = async () => ({ size: layer.length, content: Readable.from([layer]) });
+        await runtime.addImage(name, { config: configOf([layer]), layers: [digestOf(layer)], openLayer });
+      }
+      await docker('create', '--name', own, upload('used'), 'true');
+      await docker('tag', upload('renamed'), own);
+      for (const tag of ['own', 'foreign']) registry.put('app', tag, imageOf([layerOf(`${own} ${tag}`)]));
+      await docker('pull', pulled('foreign'));
+      for (const tag of ['own', 'foreign']) await runtime.pullImage(pulled(tag));
+
+      await restarted.collectImages({ ...never, highThresholdPercent: 0 });
+      await restarted.collectImages({ ...policy, unusedUploadMs: 3_600_000 });
+      expect(await missing()).toEqual([]);
+      await restarted.collectImages({ ...policy, unusedUploadMs: 0 });
+      expect(await missing()).toEqual([upload('unused')]);
+      await restarted.collectImages({ ...policy, highThresholdPercent: 0 });
+      expect(await missing()).toEqual([upload('unused'), pulled('own')]);
+    } finally {
+      await Promise.all([restarted.close(), registry.stop(), docker('rm', '--force', own)]);
+      for (const name of [...all, own]) await runtime.removeImage(name);
+    }
   });
 
   test('rejects calls while the engine does not respond, and makes watchers relist afterwards', async () => {

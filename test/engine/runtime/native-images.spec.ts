@@ -3,14 +3,16 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { defaultGarbagePolicy, ImageStore } from '#images';
 import { systemClock } from '#machinery';
 import { withHostMutex } from '#process';
 import { createNativeRuntime, type NativeRuntime, purgeNative } from '#runtime';
 import { silentLogger } from '#telemetry';
 import { describeWith } from '../../tools/requirements';
+import { configOf, layerOf } from '../../e2e/uploads/layers';
 import { FakeRegistry } from './images/fake-registry';
-import { type LayerEntry, makeImage } from './images/made-image';
+import { digestOf, type LayerEntry, makeImage } from './images/made-image';
 import { Pods } from './pods.contract';
 
 const mib = 2 ** 20;
@@ -132,5 +134,20 @@ describeWith(['root', 'ip', 'nft'], 'images on the native runtime', () => {
     ahead += 3_600_000;
     await runtime.collectImages(defaultGarbagePolicy);
     expect(await tags()).not.toContain('app:used');
+  });
+
+  test('removes the unused copy of an uploaded image also from an empty disk', async () => {
+    const name = 'nestor.local/uploads/shop:1';
+    const layer = layerOf(`${cluster} ${name}`);
+    const openLayer = async () => ({ size: layer.length, content: Readable.from([layer]) });
+    await runtime.addImage(name, { config: configOf([layer]), layers: [digestOf(layer)], openLayer });
+    availableBytes = 100 * mib;
+    const policy = { ...defaultGarbagePolicy, unusedUploadMs: 3_600_000 };
+    ahead += 1_800_000;
+    await runtime.collectImages(policy);
+    expect(await tags()).toContain('shop:1');
+    ahead += 1_800_000;
+    await runtime.collectImages(policy);
+    expect(await tags()).not.toContain('shop:1');
   });
 });

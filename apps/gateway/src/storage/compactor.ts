@@ -2,16 +2,16 @@ import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShut
 import { type Clock, PeriodicTask } from '#machinery';
 import { type KeyValueStore, StoreError } from '#store';
 import { type Logger } from '#telemetry';
+import { type GatewayConfig } from '../config';
 import { compactionKey } from '../core/cache/cache-feed';
-import { CLOCK, LOGGER, STORE } from '../core/tokens';
+import { CLOCK, CONFIG, LOGGER, STORE } from '../core/tokens';
 
-const everyMs = 60_000;
 /** History is kept for this many rounds. */
 const keptRounds = 5;
 const key = compactionKey;
 
 /**
- * Compacts history that is older than five minutes, every minute, so that continue tokens expire at a predictable time.
+ * Compacts history that is older than `storeHistoryMs`, in frequent rounds, so that continue tokens expire at a predictable time.
  * All gateways compete for a transaction on the shared key. The winner compacts to the revision that was current five
  * rounds before.
  */
@@ -26,19 +26,32 @@ export class Compactor implements OnApplicationBootstrap, OnApplicationShutdown 
   constructor(
     @Inject(STORE) private readonly store: KeyValueStore,
     @Inject(CLOCK) clock: Clock,
-    @Inject(LOGGER) logger: Logger,
+    @Inject(LOGGER) private readonly logger: Logger,
+    @Inject(CONFIG) { storeHistoryMs = 300_000 }: Pick<GatewayConfig, 'storeHistoryMs'>,
   ) {
-    this.task = new PeriodicTask(clock, everyMs, () =>
+    this.task = new PeriodicTask(clock, storeHistoryMs / keptRounds, () =>
       this.round().catch((error: unknown) => logger.warn({ err: error }, 'cannot compact the store')),
     );
   }
 
   onApplicationBootstrap(): void {
-    this.task.start();
+    void this.resume()
+      .catch((err: unknown) => this.logger.warn({ err }, 'cannot read the earlier rounds of compaction'))
+      .then(() => this.task.start());
   }
 
   onApplicationShutdown(): void {
     void this.task.stop();
+  }
+
+  /** Reads the last rounds from the key's own history. Otherwise a gateway that restarts often would never compact. */
+  private async resume(): Promise<void> {
+    let [round] = (await this.store.range({ key })).kvs;
+    this.version = round?.version ?? 0;
+    while (round !== undefined && this.revisions.length < keptRounds) {
+      this.revisions.unshift(round.modRevision);
+      round = (await this.store.range({ key, revision: round.modRevision - 1 }).catch(ignoreCompacted))?.kvs[0];
+    }
   }
 
   private async round(): Promise<void> {
@@ -55,11 +68,10 @@ export class Compactor implements OnApplicationBootstrap, OnApplicationShutdown 
       return;
     }
     this.version++;
-    if (target === 0) return;
-    try {
-      await this.store.compact(target);
-    } catch (error) {
-      if (!(error instanceof StoreError) || error.code !== 'compacted') throw error;
-    }
+    if (target !== 0) await this.store.compact(target).catch(ignoreCompacted);
   }
+}
+
+function ignoreCompacted(error: unknown): undefined {
+  if (!(error instanceof StoreError) || error.code !== 'compacted') throw error;
 }

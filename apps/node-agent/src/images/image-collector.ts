@@ -10,7 +10,7 @@ import { CLOCK, CONFIG, LOGGER, RUNTIME } from '../tokens';
 /** As the kubelet: `ImageGCPeriod`. */
 const periodMs = 5 * 60_000;
 
-/** Image garbage collection: every five minutes, the runtime removes unused images if their disk is too full. Failures are recorded with the kubelet's events. */
+/** Image garbage collection: at least every five minutes, the runtime applies the `GarbagePolicy`. Failures are recorded with the kubelet's events. */
 @Injectable()
 export class ImageCollector implements OnApplicationBootstrap, OnModuleDestroy {
   private readonly task: PeriodicTask;
@@ -23,7 +23,8 @@ export class ImageCollector implements OnApplicationBootstrap, OnModuleDestroy {
     @Inject(LOGGER) private readonly logger: Logger,
     private readonly node: LocalNode,
   ) {
-    this.task = new PeriodicTask(clock, periodMs, () => this.collect());
+    const pauseMs = Math.max(1_000, Math.min(periodMs, config.imageGarbage.unusedUploadMs ?? periodMs));
+    this.task = new PeriodicTask(clock, pauseMs, () => this.collect());
   }
 
   onApplicationBootstrap(): void {

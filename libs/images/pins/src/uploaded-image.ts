@@ -1,7 +1,7 @@
 import { declareCustomResource } from '#api';
 import { type KubernetesObject } from '#machinery';
 import { digestOf } from '../../src/content/digest';
-import { type ImageStatus } from '../../src/image-service';
+import { type ImageStatus, isUploadName, uploadNamePrefix } from '../../src/image-service';
 
 export interface ImageVersion {
   /** The digest of the image's configuration. */
@@ -28,8 +28,6 @@ export const uploadedImages = declareCustomResource<UploadedImage>('images.nesto
   namespaced: true,
 });
 
-const prefixOnNode = 'nestor.local/uploads/';
-
 export function shortId(digest: string): string {
   return digest.slice('sha256:'.length).slice(0, 12);
 }
@@ -47,13 +45,12 @@ export function blobsOf(versions: readonly Pick<ImageVersion, 'id' | 'layers'>[]
 
 /** The only name of an uploaded image in a node's runtime, so that it cannot hide an image of another namespace. */
 export function nameOnNode(namespace: string, id: string): string {
-  return `${prefixOnNode}${namespace}:${id.slice('sha256:'.length)}`;
+  return `${uploadNamePrefix}${namespace}:${id.slice('sha256:'.length)}`;
 }
 
 /** Whether a node has the image only because other namespaces have uploaded it. */
 export function isForeignUpload({ tags }: ImageStatus, namespace: string): boolean {
   return (
-    tags.length > 0 &&
-    tags.every((tag) => tag.startsWith(prefixOnNode) && !tag.startsWith(`${prefixOnNode}${namespace}:`))
+    tags.length > 0 && tags.every((tag) => isUploadName(tag) && !tag.startsWith(`${uploadNamePrefix}${namespace}:`))
   );
 }

@@ -12,6 +12,8 @@ import { defaultLimits } from '../../src/options';
 export interface CopiesReport {
   readonly images: number;
   readonly problems: readonly string[];
+  /** When the server first found each version unused, in milliseconds since the epoch. */
+  readonly unusedSince?: Readonly<Record<string, number>>;
 }
 
 const reportFile = 'report.json';

@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { type Writable } from 'node:stream';
 import { type ContainerCreateOptions, type ContainerInfo } from 'dockerode';
-import { type ImageCredentials, type ImageStatus, type ImageContent } from '#images';
+import { type GarbagePolicy, type ImageCredentials, type ImageStatus, type ImageContent } from '#images';
 import { errorMessage, pollUntil } from '#machinery';
 import { ignoreCodes } from '#host';
 import { execBounded } from '../bounded-exec';
@@ -42,6 +42,7 @@ import { engineName } from './engine-version';
 import { messageOf, statusOf } from './errors';
 import { EventStream } from './event-stream';
 import { attachToContainer, execInContainer } from './exec';
+import { EngineImageGarbage } from './image-garbage';
 import { ImageStore } from './image-store';
 import { DockerImageVolumes, type DockerImageVolumesOptions } from './image-volumes';
 import { Inspections } from './inspections';
@@ -94,6 +95,7 @@ export class DockerRuntime implements ContainerRuntime {
   private readonly ownNetwork: NodeContainerNetwork | undefined;
   private resuming: Promise<void> | undefined;
   private readonly images: ImageStore;
+  private garbage: EngineImageGarbage | undefined;
   private readonly local: LocalImages;
   private readonly imageVolumes: DockerImageVolumes;
   private readonly inspections: Inspections;
@@ -325,7 +327,7 @@ export class DockerRuntime implements ContainerRuntime {
   }
 
   async pullImage(image: string, credentials?: ImageCredentials): Promise<string> {
-    if (!isLocalImage(image)) return this.images.pull(image, credentials);
+    if (!isLocalImage(image)) return (this.garbage ?? this.images).pull(image, credentials);
     await this.local.ensureAll();
     const status = await this.images.status(image);
     if (status === undefined)
@@ -340,9 +342,12 @@ export class DockerRuntime implements ContainerRuntime {
     return this.images.remove(image);
   }
 
-  /** Others may use the engine too, so its images are not collected. */
-  collectImages(): Promise<undefined> {
-    return Promise.resolve(undefined);
+  /** From the first collection on, pulls are recorded. */
+  async collectImages(policy: GarbagePolicy): ReturnType<ContainerRuntime['collectImages']> {
+    if (policy.engineRecordsFile === undefined) return undefined;
+    this.garbage ??= new EngineImageGarbage(this.engine, this.images, policy.engineRecordsFile, this.options);
+    const { imageDirectory } = await this.info();
+    return imageDirectory === undefined ? undefined : this.garbage.collect(policy, imageDirectory);
   }
 
   mountImage(image: string, directory: string): Promise<void> {

@@ -1,6 +1,6 @@
 import { type ImageInfo, type ImageInspectInfo } from 'dockerode';
 import { type ImageCredentials, type ImageStatus, normalizeImage } from '#images';
-import { type Clock, type Timer } from '#machinery';
+import { type Clock, RecentValues, type Timer } from '#machinery';
 import { RuntimeError } from '../container-runtime';
 import { type Engine } from './engine';
 import { checkProgress, ignoreNotFound, toPullError } from './errors';
@@ -11,7 +11,7 @@ const stallMs = 60_000;
 /** The engine's images. */
 export class ImageStore {
   /** `repository@digest` by image id. Never outdated, since an id is a hash of the image. */
-  private readonly digests = new Map<string, string>();
+  private readonly digests = new RecentValues<string, string>(10_000);
 
   constructor(
     private readonly engine: Engine,
@@ -40,7 +40,7 @@ export class ImageStore {
   }
 
   knowsDigest(id: string): boolean {
-    return this.digests.has(id);
+    return this.digests.get(id) !== undefined;
   }
 
   async pull(image: string, credentials?: ImageCredentials): Promise<string> {

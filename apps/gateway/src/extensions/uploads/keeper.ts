@@ -8,32 +8,32 @@ import {
 import { type ObjectClient } from '#client';
 import { WorkQueue } from '#controller';
 import { blobsOf, shortId, type UploadedImage, uploadedImages } from '#images/pins';
+import { readCopiesReport } from '#images/uploads';
 import { type Clock, type DeepReadonly, errorMessage, groupBy, ignoring } from '#machinery';
 import { type Logger } from '#telemetry';
 import { ResourceTable } from '../../core/resources/resource-table';
-import { CLIENT, CLOCK, LOGGER, RANDOM } from '../../core/tokens';
-import { UploadCopies } from './copies';
+import { CLIENT, CLOCK, CONFIG, LOGGER, RANDOM } from '../../core/tokens';
+import { UploadCopies, type UploadsConfig } from './copies';
 import { findUploadedImages, type ImageUse, listImageUses } from './image-users';
 
 type Image = DeepReadonly<UploadedImage>;
 
 const PASS_MS = 300_000;
-/** An unused version stays this long, because a workload that is pinned to it may be about to be stored or restored. */
-const UNUSED_MS = 600_000;
 const MAX_PROBLEMS = 10;
 
 /** Makes this server's blobs match the UploadedImages, and drops the versions that nothing uses. Does nothing before the first upload. */
 @Injectable()
 export class UploadKeeper implements OnApplicationBootstrap, OnModuleDestroy, OnApplicationShutdown {
   private readonly queue: WorkQueue;
-  /** The versions that the last pass found unused. */
-  private unusedSince = new Map<string, number>();
+  /** The versions that the last pass found unused. The report carries them over a restart. */
+  private unusedSince: Readonly<Record<string, number>> = {};
   private running: Promise<void> | undefined;
   private unsubscribe: (() => void) | undefined;
 
   constructor(
     private readonly copies: UploadCopies,
     private readonly table: ResourceTable,
+    @Inject(CONFIG) private readonly config: UploadsConfig,
     @Inject(CLIENT) private readonly client: ObjectClient,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(RANDOM) random: () => number,
@@ -66,13 +66,18 @@ export class UploadKeeper implements OnApplicationBootstrap, OnModuleDestroy, On
 
   private async work(): Promise<void> {
     const { queue } = this;
+    const { directory, unusedMs } = this.config.uploads;
+    const report = await readCopiesReport(directory).catch((err: unknown) =>
+      this.logger.warn({ err }, 'cannot read since when uploaded images are unused'),
+    );
+    this.unusedSince = report?.unusedSince ?? {};
     for (let key = await queue.take(); key !== undefined; key = await queue.take()) {
       const isComplete = await this.pass().catch((err: unknown) =>
         this.logger.warn({ err }, 'cannot check the uploaded images'),
       );
       if (isComplete === true) queue.forget(key);
       else queue.addRateLimited(key);
-      queue.addAfter(key, PASS_MS);
+      queue.addAfter(key, Math.max(1_000, Math.min(PASS_MS, unusedMs)));
       queue.done(key);
     }
   }
@@ -90,14 +95,14 @@ export class UploadKeeper implements OnApplicationBootstrap, OnModuleDestroy, On
         new Set(blobsOf(images.flatMap(({ spec }) => spec.versions))),
       ]),
     );
-    const earlier = this.unusedSince;
-    this.unusedSince = new Map();
-    for (const [namespace, images] of byNamespace) await this.dropUnusedVersions(namespace, images, earlier);
+    const unusedSince: Record<string, number> = {};
+    for (const [namespace, images] of byNamespace) await this.dropUnusedVersions(namespace, images, unusedSince);
+    this.unusedSince = unusedSince;
     // First, so that there is room for the missing blobs.
     await folder.removeUnwanted(wanted);
     const problems: string[] = [];
     for (const image of items) problems.push(...(await this.fetch(image)));
-    await folder.writeReport({ images: items.length, problems: problems.slice(0, MAX_PROBLEMS) });
+    await folder.writeReport({ images: items.length, problems: problems.slice(0, MAX_PROBLEMS), unusedSince });
     return problems.length === 0;
   }
 
@@ -119,21 +124,20 @@ export class UploadKeeper implements OnApplicationBootstrap, OnModuleDestroy, On
   private async dropUnusedVersions(
     namespace: string,
     images: readonly Image[],
-    earlier: ReadonlyMap<string, number>,
+    unusedSince: Record<string, number>,
   ): Promise<void> {
     let uses: readonly ImageUse[] | undefined;
     for (const object of images) {
       const { image, versions } = object.spec;
-      const kept = versions.filter(({ id }, index) => {
+      const kept = versions.filter(({ id, uploadedAt }, index) => {
         if (
           index === 0 ||
           (uses ??= listImageUses(this.table, namespace)).some((use) => use.image === image && use.id === id)
         )
           return true;
-        const key = `${namespace} ${image} ${id}`;
-        const since = earlier.get(key) ?? this.clock.now();
-        this.unusedSince.set(key, since);
-        return this.clock.now() - since < UNUSED_MS;
+        const key = `${namespace} ${image} ${id} ${uploadedAt}`;
+        unusedSince[key] = this.unusedSince[key] ?? this.clock.now();
+        return this.clock.now() - unusedSince[key] < this.config.uploads.unusedMs;
       });
       if (kept.length === versions.length) continue;
       await ignoring(
