@@ -311,6 +311,24 @@ describeWith(['postgres', 'chromium'], 'the pages of the dashboard', () => {
     await reader.context().close();
   });
 
+  it('downloads no value of a Secret for the page of another object, or for the list of Secrets', async () => {
+    const secret = {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: 'applied', namespace: 'shop' },
+      stringData: { password: 'hidden-value' },
+    };
+    await lab.cluster.kubectlWith(JSON.stringify(secret), 'apply', '-f', '-');
+    for (const path of ['/resources/configmaps/shop/settings', '/resources/secrets']) {
+      await page.goto('about:blank');
+      const listed = page.waitForResponse(/\/v1\/(namespaces\/shop\/)?secrets\?/);
+      await visit(path);
+      const body = await (await listed).text();
+      expect(body).toContain('"applied"');
+      expect(body).not.toContain('hidden-value');
+    }
+  });
+
   it('signs out once, and lets another user sign in', async () => {
     const other = await lab.open();
     const ended: string[] = [];

@@ -8,7 +8,7 @@ export * from './feeds';
 export * from './objects';
 export * from './query';
 export { type Selection } from './reflector';
-export { type Representation, asObjects } from './representation';
+export { type Representation, asObjects, metadataOnly } from './representation';
 export * from './resource-feed';
 export * from './resource-type';
 export * from './status';

@@ -40,9 +40,14 @@ export const asObjects: Representation<KubernetesObject> = {
   objectOf: (object) => object,
 };
 
+/** Without annotations, in which `kubectl apply` repeats the values of a Secret. */
+const acceptAs = (kind: string): string =>
+  `application/json;as=${kind};v=v1;g=meta.k8s.io;drop=metadata.annotations,application/json`;
+export const metadataOnly = acceptAs('PartialObjectMetadataList');
+
 /** The columns of `kubectl get`, computed by the server. */
 export const asTable: Representation<TableRow> = {
-  accept: 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json',
+  accept: acceptAs('Table'),
   query: { includeObject: 'Metadata' },
   page: tablePage,
   event: (object) => {

@@ -5,11 +5,11 @@ import {
   type KubernetesObject,
   type ObjectList,
   type ResourceType,
+  metadataOnly,
   pathOf,
   sleep,
 } from '../kubernetes';
 
-const metadataOnly = 'application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io,application/json';
 const pageSize = 500;
 /** Of each kind, the first 5,000 objects are searched. */
 const maximumPages = 10;

@@ -1,5 +1,12 @@
 import { nameOfType } from '../cluster';
-import { type Discovery, type KubernetesClient, type ObjectList, type ResourceType, pathOf } from '../kubernetes';
+import {
+  type Discovery,
+  type KubernetesClient,
+  type ObjectList,
+  type ResourceType,
+  metadataOnly,
+  pathOf,
+} from '../kubernetes';
 import { objectPath } from '../router';
 import { type Entry } from './ranking';
 
@@ -24,7 +31,6 @@ const ignored = new Set([
 /** What people look for most comes first, both in loading and among equally good matches. */
 const preferred = ['deployments.apps', 'services', 'pods', 'statefulsets.apps', 'nodes', 'namespaces', 'jobs.batch'];
 
-const metadataOnly = 'application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io,application/json';
 const pageSize = 1000;
 const maximumObjects = 30_000;
 const parallelRequests = 4;

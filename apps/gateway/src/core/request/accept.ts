@@ -7,6 +7,11 @@ export interface Representation {
   readonly as: '' | 'Table' | 'PartialObjectMetadata' | 'PartialObjectMetadataList';
   /** Version of `meta.k8s.io` for transformed objects. */
   readonly version: 'v1' | 'v1beta1';
+  /**
+   * Nestor's parameter `drop=metadata.annotations`, for tables and metadata in JSON. The dashboard uses it, because `kubectl apply` repeats the values of a
+   * Secret in an annotation.
+   */
+  readonly dropsAnnotations?: true;
 }
 
 type Encoding = 'json' | 'yaml' | 'protobuf';
@@ -136,7 +141,13 @@ function formOf(encoding: Encoding, parameters: Clause['parameters'], offer: Off
   if (offer === 'document' || group !== 'meta.k8s.io' || (version !== 'v1' && version !== 'v1beta1')) return undefined;
   // Tables have no Protobuf message.
   const isTransformed = as === 'PartialObjectMetadata' || as === 'PartialObjectMetadataList';
-  return isTransformed || (as === 'Table' && encoding !== 'protobuf') ? { encoding, as, version } : undefined;
+  if (!isTransformed && (as !== 'Table' || encoding === 'protobuf')) return undefined;
+  return {
+    encoding,
+    as,
+    version,
+    ...(parameters.get('drop') === 'metadata.annotations' && { dropsAnnotations: true }),
+  };
 }
 
 /** The aggregated discovery document that the client prefers to the legacy one. */

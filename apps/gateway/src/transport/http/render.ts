@@ -16,7 +16,7 @@ import { type ApiResult, type ListResult, type ObjectResult, type WatchEvent } f
 import { type EncodedParts, groupParts } from '../../core/cache/encoded-parts';
 import { VersionedObject } from '../../core/cache/versioned-object';
 import type * as protobuf from './protobuf/responses';
-import { bookmarkTable, partialObject, tableOf } from './transform';
+import { bookmarkTable, partialObject, tableOf, type TableOptions } from './transform';
 
 export interface RenderOptions {
   readonly accept: string | undefined;
@@ -125,7 +125,7 @@ export function renderWatchEvent(
     const table = { ...tableOptions(form, options), metadata: metadataOf(plain), columns: isFirst };
     return event.type === 'BOOKMARK' ? bookmarkTable(resource, plain, table) : tableOf(resource, [plain], table);
   };
-  const transformed = form.as === 'Table' ? asTable() : partialObject(plain, form.version);
+  const transformed = form.as === 'Table' ? asTable() : partialObject(plain, form);
   if (isProtobuf) return loadProtobuf().protobufEvent(event.type, transformed);
   return Buffer.from(`${prefix}${encodeJson(transformed)}}\n`);
 }
@@ -161,7 +161,7 @@ function transform(result: ObjectResult | ListResult, form: Representation, opti
           `you requested PartialObjectMetadata, but the requested object is a list (*${internalName(resource)}List)`,
         );
       }
-      return partialObject(result.object, form.version);
+      return partialObject(result.object, form);
     case 'PartialObjectMetadataList':
       if (result.type !== 'list') {
         throw notAcceptableForm(
@@ -172,7 +172,7 @@ function transform(result: ObjectResult | ListResult, form: Representation, opti
         kind: 'PartialObjectMetadataList',
         apiVersion: `meta.k8s.io/${form.version}`,
         metadata,
-        items: objects.map((object) => partialObject(object, form.version)),
+        items: objects.map((object) => partialObject(object, form)),
       };
   }
 }
@@ -211,13 +211,13 @@ function notAcceptableForm(message: string): ApiError {
 function tableOptions(
   form: Representation,
   { includeObject, nowMs }: RenderOptions,
-): { version: 'v1' | 'v1beta1'; includeObject: 'None' | 'Metadata' | 'Object'; nowMs: number } {
+): Omit<TableOptions, 'metadata' | 'columns'> {
   if (!['', 'None', 'Metadata', 'Object'].includes(includeObject)) {
     const detail = `includeObject: Invalid value: ${goQuote(includeObject)}: must be 'Metadata', 'Object', 'None', or empty`;
     throw badRequest(`Unable to convert to Table as requested: ${detail}`);
   }
   const include = includeObject === '' ? 'Metadata' : (includeObject as 'None' | 'Metadata' | 'Object');
-  return { version: form.version, includeObject: include, nowMs };
+  return { ...form, includeObject: include, nowMs };
 }
 
 function encode(value: object, form: Representation, { pretty }: RenderOptions): string {

@@ -1,16 +1,21 @@
 import { type TableCell, type TableDefinition } from '#kinds';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
+import { type Representation } from '../../core/request/accept';
 import { type ServedResource } from '../../core/resources/served-resource';
 
 type Item = DeepReadonly<KubernetesObject>;
+type MetadataForm = Pick<Representation, 'version' | 'dropsAnnotations'>;
 
 /** `meta.k8s.io` PartialObjectMetadata: the object without spec and status. */
-export function partialObject(object: Item, version: string): object {
-  return { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${version}`, metadata: object.metadata ?? {} };
+export function partialObject({ metadata = {} }: Item, { version, dropsAnnotations }: MetadataForm): object {
+  return {
+    kind: 'PartialObjectMetadata',
+    apiVersion: `meta.k8s.io/${version}`,
+    metadata: dropsAnnotations ? { ...metadata, annotations: undefined } : metadata,
+  };
 }
 
-export interface TableOptions {
-  readonly version: string;
+export interface TableOptions extends MetadataForm {
   readonly includeObject: 'None' | 'Metadata' | 'Object';
   readonly nowMs: number;
   readonly metadata: object;
@@ -36,7 +41,7 @@ export function tableOf(resource: ServedResource, objects: readonly Item[], opti
             ? null
             : options.includeObject === 'Object'
               ? object
-              : partialObject(object, options.version),
+              : partialObject(object, options),
       };
     }),
   };
@@ -45,7 +50,7 @@ export function tableOf(resource: ServedResource, objects: readonly Item[], opti
 /** A bookmark as a table: one row without values. Its object carries the annotation `k8s.io/initial-events-end`. */
 export function bookmarkTable(resource: ServedResource, bookmark: Item, options: TableOptions): object {
   const { columns } = resource.strategy.table ?? defaultTable(resource);
-  const object = options.includeObject === 'Object' ? bookmark : partialObject(bookmark, options.version);
+  const object = options.includeObject === 'Object' ? bookmark : partialObject(bookmark, { version: options.version });
   return { ...tableOf(resource, [], options), rows: [{ cells: columns.map(() => ''), object }] };
 }
 
