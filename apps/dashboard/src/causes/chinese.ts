@@ -388,6 +388,10 @@ export const chinese: Catalogue = {
       summary: 'Ingress {other} 已将 {route} 路由到另一个后端。',
       nextStep: '请删除两条规则之一，或更改其主机或路径。',
     },
+    'host-shared': {
+      summary: '另一个命名空间的 Ingress 也服务同一主机，可能会收到其请求。',
+      nextStep: '如非有意，请删除其中之一。nestor team add 可为一个团队保留域名。',
+    },
     'backend-protocol-wrong': {
       summary: 'Ingress 向 Service“{name}”发送 {used}，但其 Pod 使用 {needed}。',
       nextStep: '请将注解 nginx.ingress.kubernetes.io/backend-protocol 设为 {needed}，或使用其他端口。',

@@ -1,5 +1,5 @@
 import { type Ingress } from '#api';
-import { type DeepReadonly, errorMessage, getOrCreate, keyOf } from '#machinery';
+import { type DeepReadonly, errorMessage, getOrCreate, keyOf, parseKey } from '#machinery';
 import { type Certificate, type Limits, type RoutingTable, type WeightedBackend } from '../table/routing-table';
 import { referencedObjects } from './annotations/context';
 import { AnnotationReader } from './annotations/reader';
@@ -103,7 +103,10 @@ class Compiler {
       }
     }
     const settings = this.settingsOf(ingress).host;
-    for (const host of hostsOf(ingress)) this.hosts.configure(host || '*', keyOf(ingress), settings);
+    for (const host of hostsOf(ingress)) {
+      this.hosts.configure(host || '*', keyOf(ingress), settings);
+      this.reportSharing(host, keyOf(ingress));
+    }
   }
 
   /** The default backend gets requests for the hosts of the Ingress that match no path, and for hosts without any rule. */
@@ -170,6 +173,13 @@ class Compiler {
       problems: this.problems,
       services: this.backends.services,
     };
+  }
+
+  private reportSharing(host: string, key: string): void {
+    const first = this.hosts.ownerOf(host) ?? key;
+    if (parseKey(first).namespace === parseKey(key).namespace) return;
+    const message = `Ingresses of two namespaces serve host "${host}": ${first} and ${key}`;
+    for (const side of [first, key]) this.report(side, { reason: 'SharedHost', message });
   }
 
   /** @returns the Ingress that has a rule for the same host and path already */

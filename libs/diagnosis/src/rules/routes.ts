@@ -1,4 +1,5 @@
 import { acmeEvents } from '#acme';
+import { getOrCreate, keyOf } from '#machinery';
 import { backendsOf, matchesHost, type Route } from '../backends';
 import { type Field, refOf } from '../cause';
 import { type ClusterView, nameOf, namespaceOf, timeOfEvent } from '../cluster-view';
@@ -29,7 +30,11 @@ export function* routeFindings(context: Context): Iterable<Finding> {
   for (const route of view.live('HTTPRoute'))
     yield* placed(route, [...backendProblems(view, route), ...parentProblems(view, route)]);
   for (const gateway of view.live('Gateway')) yield* placed(gateway, [...gatewayProblems(view, gateway)]);
-  yield* conflicts(view);
+  const conflicting = [...conflicts(view)];
+  yield* conflicting;
+  yield* sharedHosts(view).filter(
+    ({ object }) => !conflicting.some((one) => keyOf({ metadata: one.object }) === keyOf({ metadata: object })),
+  );
   yield* emptyBackends(context);
 }
 
@@ -270,4 +275,20 @@ function* conflicts(view: ClusterView): Iterable<Finding> {
       };
     }
   }
+}
+
+/** Ingresses with a host of another namespace. A user who cannot read the other Ingress learns of it from an event. */
+function sharedHosts(view: ClusterView): Finding[] {
+  const oldest = new Map<string, Of<'Ingress'>>();
+  return view
+    .live('Ingress')
+    .toSorted(byAge)
+    .flatMap((ingress) => {
+      const other = (ingress.spec?.rules ?? [])
+        .flatMap(({ host }) => (host ? getOrCreate(oldest, `${classOf(ingress)} ${host}`, () => ingress) : []))
+        .find((one) => namespaceOf(one) !== namespaceOf(ingress));
+      const [event] = view.knows('Ingress') ? [] : view.eventsOf(ingress, 'SharedHost');
+      const evidence = other ? quote('spec', `Ingress ${keyOf(other)} is older`) : quote('event', event?.message);
+      return other || event ? finding('host-shared', refOf(ingress), {}, { severity: 'warning', evidence }) : [];
+    });
 }

@@ -431,6 +431,10 @@ export const englishCauses = {
     summary: 'Ingress {other} already routes {route} to another backend.',
     nextStep: 'Remove one of the two rules, or change its host or path.',
   },
+  'host-shared': {
+    summary: 'An Ingress of another namespace serves the same host, and can get its requests.',
+    nextStep: 'Unless that is intended, remove one of them. nestor team add reserves a domain for one team.',
+  },
   'backend-protocol-wrong': {
     summary: 'The Ingress sends {used} to Service "{name}", whose pods speak {needed}.',
     nextStep: 'Set the annotation nginx.ingress.kubernetes.io/backend-protocol to {needed}, or use another port.',
