@@ -1,3 +1,4 @@
+import { rbac } from '#api';
 import { startController } from '#controller';
 import { electedComponent, SettingsError, users } from '#process';
 import { type ServiceControllerConfig } from './src/config';
@@ -12,6 +13,13 @@ export const component = electedComponent({
     users.controller('endpoint-controller'),
   ],
   readsAs: users.informers,
+  roles: [
+    {
+      name: 'nestor:team-policies',
+      user: users.controller('service-controller'),
+      rules: [rbac.rule('create update delete', 'networking.k8s.io', 'networkpolicies')],
+    },
+  ],
   settings: {
     MAX_ENDPOINTS_PER_SLICE: {
       kind: 'integer',

@@ -1,5 +1,6 @@
 export { BootstrapTokens, type ListedToken } from './src/administration/bootstrap-tokens';
 export { FederationMembers } from './src/administration/federation';
+export { ClusterTeams, type Team } from './src/administration/teams';
 export { ClusterUsers } from './src/administration/users';
 export {
   type AdministratorOptions,

@@ -55,6 +55,7 @@ export {
   overlayDeviceName,
   type OverlayOptions,
   type OverlayPlan,
+  sourceAddressesOf,
   VXLAN_PORT,
 } from './src/overlay';
 export {

@@ -16,6 +16,8 @@ export interface HttpClientOptions extends ServerAccess, TransportClientOptions 
   readonly userAgent: string;
   /** The maximum number of connections. Default 8. */
   readonly connections?: number;
+  /** Gets the text of each `Warning` header, except in watches. */
+  readonly onWarning?: (text: string) => void;
 }
 
 /** Errors after which the server has certainly not received the request. */
@@ -63,7 +65,10 @@ export class HttpConnection implements Connection {
         : (this.pools.calls ??= openPool(this.options, connections)));
       timer = setTimeout(() => timeout.abort(new Error(`no response within ${limitMs} ms`)), limitMs);
       const extendsUntil = call.method === 'GET' ? performance.now() + longestReadMs : 0;
-      return await replyOf(await pool.request({ ...request, signal: timeout.signal }), () => {
+      const response = await pool.request({ ...request, signal: timeout.signal });
+      for (const [, text = ''] of String(response.headers['warning'] ?? '').matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g))
+        this.options.onWarning?.(text.replace(/\\(.)/g, '$1'));
+      return await replyOf(response, () => {
         if (performance.now() < extendsUntil) timer?.refresh();
       });
     } catch (error) {

@@ -54,8 +54,12 @@ export async function asAdministrator<T>(
 }
 
 /** Calls `use` with an API client for the cluster, and closes the client afterwards. */
-export async function withCluster<T>(access: Access, use: (client: ClosableObjectClient) => Promise<T>): Promise<T> {
-  const client = createKubeconfigClient(access, { userAgent: 'nestor/v1.36.2', connections: 1 });
+export async function withCluster<T>(
+  access: Access,
+  use: (client: ClosableObjectClient) => Promise<T>,
+  onWarning?: (text: string) => void,
+): Promise<T> {
+  const client = createKubeconfigClient(access, { userAgent: 'nestor/v1.36.2', connections: 1, onWarning });
   try {
     return await use(client);
   } catch (error) {

@@ -1,5 +1,6 @@
 import { type NetworkPolicyPeer, type NetworkPolicyPort } from '#api';
-import { type DeepReadonly, type Labels, labelSelectorMatcher } from '#machinery';
+import { type DeepReadonly, groupBy, type Labels, labelSelectorMatcher } from '#machinery';
+import { isTeamPolicy } from '#teams';
 import { parse, parseCIDR } from 'ipaddr.js';
 import { type ClusterView, formatLabels } from './cluster-view';
 import { declaredPorts } from './ports';
@@ -48,14 +49,16 @@ export function blockingPolicies(view: ClusterView, direction: Direction, connec
         (spec?.policyTypes ?? ['Ingress']).includes(direction) &&
         labelSelectorMatcher(spec?.podSelector ?? {}).matches(own.labels),
     );
-  const isAllowed = isolating
-    .flatMap((policy) => rulesOf(policy, direction))
-    .some(
-      ({ peers, ports }) =>
-        (ports.length === 0 || ports.some((port) => matchesPort(port, connection))) &&
-        (peers.length === 0 || peers.some((peer) => matchesPeer(view, peer, own.namespace, other))),
-    );
-  return isAllowed ? [] : isolating;
+  const allows = (policies: readonly Policy[]): boolean =>
+    policies
+      .flatMap((policy) => rulesOf(policy, direction))
+      .some(
+        ({ peers, ports }) =>
+          (ports.length === 0 || ports.some((port) => matchesPort(port, connection))) &&
+          (peers.length === 0 || peers.some((peer) => matchesPeer(view, peer, own.namespace, other))),
+      );
+  const stages = groupBy(isolating, (policy) => direction === 'Ingress' && isTeamPolicy(policy));
+  return [...stages.values()].find((policies) => !allows(policies)) ?? [];
 }
 
 export function policiesBlockingDns(view: ClusterView, from: Peer): Policy[] {

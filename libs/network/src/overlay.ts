@@ -204,6 +204,19 @@ export function endpointOf(cluster: string, members: readonly Member[]): Endpoin
   };
 }
 
+/** The addresses from which the processes of a node's machine reach pods on other machines, with any overlay, as CIDRs. */
+export function sourceAddressesOf(node: DeepReadonly<Node>): string[] {
+  const members = membersOf([node], { clusterCidr: '0.0.0.0/0', ipv6ClusterCidr: '::/0' });
+  return members.flatMap((member) => {
+    const { address, ipv6Address } = endpointOf('', [member]);
+    return [
+      `${member.ip}/32`,
+      `${address}/32`,
+      ...[member.ipv6?.ip, ipv6Address].flatMap((ip) => (ip ? `${ip}/128` : [])),
+    ];
+  });
+}
+
 function digest(text: string): Buffer {
   return createHash('sha256').update(text).digest();
 }

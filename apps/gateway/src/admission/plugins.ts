@@ -37,6 +37,7 @@ import { resourceQuotaAdmission } from './built-in/resource-quota/resource-quota
 import { runtimeClassAdmission } from './built-in/runtime-class';
 import { serviceAccountAdmission } from './built-in/service-account';
 import { taintNodesByCondition } from './built-in/taint-nodes-by-condition';
+import { TeamAdmission } from './built-in/teams/team-admission';
 import { uploadedImageAdmission } from './built-in/uploaded-images';
 import type * as dynamic from './dynamic';
 
@@ -90,6 +91,10 @@ export class AdmissionPlugins extends AdmissionChain {
     const node = find(resources.nodes);
     const volume = find(resources.persistentVolumes);
     const csiDriver = find(resources.csiDrivers);
+    const objectsOfKind = (kind: string, namespace = ''): DeepReadonly<KubernetesObject>[] => {
+      const served = table.all.find(({ definition: { group, plural } }) => `${group}/${plural}` === kind);
+      return served === undefined ? [] : [...objectsOf(served, namespace)];
+    };
     super([
       namespaceLifecycle(lookUp(resources.namespaces)),
       limitRanger(limitRanges),
@@ -123,6 +128,7 @@ export class AdmissionPlugins extends AdmissionChain {
       podTopologyLabels((name) => node('', name)),
       podResizeAdmission(lookUp(resources.nodes)),
       escalationCheck(rbac),
+      new TeamAdmission(lookUp(resources.namespaces), objectsOfKind, authorizer),
       ...dynamicAdmission(table, webhooks, authorizer),
       // After the webhooks, which may add containers.
       ...(config.uploads === undefined ? [] : [uploadedImageAdmission(table, reader)]),

@@ -10,6 +10,7 @@ import { GraphFeed } from './authz/node/graph-feed';
 import { NodeAuthorizer } from './authz/node/node-authorizer';
 import { NodeGraph } from './authz/node/node-graph';
 import { RbacAuthorizer } from './authz/rbac-authorizer';
+import { TeamAuthorizer } from './authz/team-authorizer';
 import { UnionAuthorizer } from './authz/union-authorizer';
 
 /** Authentication and authorization. */
@@ -25,6 +26,7 @@ import { UnionAuthorizer } from './authz/union-authorizer';
     NodeAuthorizer,
     NodeGraph,
     RbacAuthorizer,
+    TeamAuthorizer,
     { provide: AUTHORIZER, useClass: UnionAuthorizer },
   ],
   exports: [Authenticator, ServiceAccountKeys, ServiceAccountTokenAuthenticator, AUTHORIZER, RbacAuthorizer],

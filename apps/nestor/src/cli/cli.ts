@@ -16,6 +16,7 @@ import { addServerCommands } from '../server/server-commands';
 import { addSnapshotCommands } from '../snapshot/snapshot-commands';
 import { addStoreCommands } from '../store/store-commands';
 import { addSupportCommands } from '../support/support-commands';
+import { addTeamCommands } from '../team/team-commands';
 import { addTestCommands } from '../test-cluster/test-commands';
 import { addTokenCommands } from '../token/token-commands';
 import { addUserCommands } from '../user/user-commands';
@@ -68,6 +69,7 @@ export function program(): Command {
   addStoreCommands(root.command('store').description("members, snapshots and migration of the cluster's store"));
   addFederationCommands(root.command('federation').description('the member clusters of nestor up --federation'));
   addImageCommands(root.command('image').description("build, load and pull images for the cluster's pods"));
+  addTeamCommands(root);
   addUserCommands(root);
   addOperatorCommands(root.command('operator').description('write an operator in TypeScript, for any Kubernetes'));
   addComposeCommands(root);

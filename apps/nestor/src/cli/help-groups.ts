@@ -5,7 +5,7 @@ const groups: Readonly<Record<string, readonly string[]>> = {
   'Run a cluster on this machine:': ['up', 'status', 'down', 'list', 'kubeconfig', 'config', 'snapshot'],
   'Develop an application:': ['image', 'compose', 'why', 'check', 'logs', 'dashboard', 'advise'],
   'Test, and write operators:': ['test', 'explore', 'operator'],
-  'Operate servers:': ['server', 'node', 'user', 'volume', 'upgrade', 'token', 'pki', 'support-bundle'],
+  'Operate servers:': ['server', 'node', 'team', 'user', 'volume', 'upgrade', 'token', 'pki', 'support-bundle'],
   'Set up components by hand:': ['run', 'store', 'federation'],
   'About Nestor:': ['version', 'completion'],
 };

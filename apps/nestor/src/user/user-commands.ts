@@ -1,6 +1,7 @@
 import { type Command } from 'commander';
 import { dataDir, kubeconfigHelp, outputOption } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
+import { list } from '../options/parsers';
 
 export function addUserCommands(root: Command): void {
   const user = root.command('user').description('give people access to the cluster, and end it');
@@ -13,11 +14,7 @@ export function addUserCommands(root: Command): void {
       '--role <role>',
       'view, edit, admin, cluster-admin, another ClusterRole, or a Role of the namespace',
     )
-    .option(
-      '-n, --namespace <names>',
-      'where the role applies; can be repeated (default: the whole cluster)',
-      (text: string, earlier: string[] = []) => [...earlier, ...text.split(',')],
-    )
+    .option('-n, --namespace <names>', 'where the role applies; can be repeated (default: the whole cluster)', list)
     .option('--server <url>', "URL of the API in the kubeconfig (default: the administrator's)")
     .addHelpText('after', '\nExample:\n  nestor user add ann --role edit --namespace shop > ann.kubeconfig')
     .action(lazyCommand(async () => (await import('./user.js')).addUser));

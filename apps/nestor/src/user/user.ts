@@ -34,6 +34,8 @@ export async function addUser(name: string, options: AddUserOptions): Promise<vo
   );
   const where = namespaces.length === 0 ? 'the whole cluster' : namespaces.join(', ');
   console.error(`# ${name} has the role ${role} in ${where}. The kubeconfig is a secret, and is printed only once.`);
+  for (const namespace of namespaces)
+    console.error(`# ${await withUsers(access, (users) => users.describeReach(namespace))}`);
 }
 
 export async function listUsers(options: AdministratorOptions & OutputOptions): Promise<void> {

@@ -2,6 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { type Namespace, type Node, resources } from '#api';
 import { type ActionRecorder, type ControllerDependencies, deepEqualSemantic } from '#controller';
 import { type DeepReadonly } from '#machinery';
+import { teamNames } from '#teams';
 import { type ClusterCache } from '../cluster-cache';
 import { NodeInfo } from '../node-info';
 import { type Nominations } from '../nominations';
@@ -16,7 +17,7 @@ import { ShareReporter } from './share-reporter';
 import { type Membership, TeamLedger } from './team-ledger';
 import { describeTeam, type TeamStatus, teamStatuses } from './team-status';
 
-const teamLabel = 'nestor.dev/team';
+const { teamLabel } = teamNames;
 const weightLabel = 'nestor.dev/weight';
 const MAX_WEIGHT = 1_000_000;
 

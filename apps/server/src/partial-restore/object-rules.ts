@@ -9,6 +9,7 @@ import {
   type ServiceAccount,
 } from '#api';
 import { controllerOf, isConditionTrue, type KubernetesObject } from '#machinery';
+import { teamNames } from '#teams';
 import { volumeAnnotations } from '#volumes';
 import { type SavedObject } from './backup-contents';
 
@@ -25,6 +26,7 @@ export function isDerived({ resource, object }: SavedObject): boolean {
     ['core/pods', 'batch/jobs', 'discovery.k8s.io/endpointslices', 'resource.k8s.io/resourceclaims'].includes(resource)
   )
     return controllerOf(object) !== undefined;
+  if (labels[teamNames.policyLabel] === teamNames.generatedPolicy) return true;
   if (resource === CLAIMS) return controllerOf(object)?.kind === 'Pod';
   if (resource === 'core/endpoints') return 'endpoints.kubernetes.io/managed-by' in labels;
   if (resource === 'core/configmaps') return name === 'kube-root-ca.crt';
@@ -93,6 +95,10 @@ function removeKeys(map: Record<string, unknown> | undefined, ...keys: string[])
 }
 
 const cleaners: Readonly<Record<string, (manifest: never, original: KubernetesObject) => void>> = {
+  // A copy stays in its team, but must not serve the team's domains.
+  'core/namespaces'({ metadata }: KubernetesObject, original) {
+    if (metadata?.name !== original.metadata?.name) removeKeys(metadata?.annotations, teamNames.domainsAnnotation);
+  },
   'core/pods'({ spec }: Pod) {
     delete spec?.nodeName;
     delete spec?.ephemeralContainers;

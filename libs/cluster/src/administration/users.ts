@@ -1,6 +1,7 @@
 import { type ClusterRoleBinding, type Resource, resources, type RoleBinding } from '#api';
 import { type ObjectClient } from '#client';
 import { type DeepReadonly, ignoring, isDns1123Subdomain, UserError } from '#machinery';
+import { teamOf } from '#teams';
 
 /** A role, and where it applies. */
 interface Grant {
@@ -59,6 +60,16 @@ export class ClusterUsers {
       await this.remove(name);
       throw error;
     }
+  }
+
+  /** What a user who may deploy to the namespace can reach beyond it. */
+  async describeReach(name: string): Promise<string> {
+    const namespace = await this.client.get(resources.namespaces, { namespace: '', name });
+    const team = teamOf(namespace);
+    if (team !== undefined) return `The limits of the team ${team} apply in ${name}.`;
+    const level = namespace.metadata?.labels?.['pod-security.kubernetes.io/enforce'] ?? 'privileged';
+    const takeover = level === 'privileged' ? "mount the machines' files and keys, " : '';
+    return `${name} is not a team: whoever may deploy there can ${takeover}connect to pods of other namespaces, route any domain that no team has, and claim any storage. To prevent that, run: nestor team add ${name}`;
   }
 
   async list(): Promise<User[]> {

@@ -1,4 +1,5 @@
 import { type Labels, labelSelectorMatcher } from '#machinery';
+import { isTeamPolicy } from '#teams';
 import { type Field, refOf } from '../cause';
 import { type ClusterView, formatLabels, nameOf, namespaceOf } from '../cluster-view';
 import { type Context, type Finding, finding, quote } from '../finding';
@@ -30,7 +31,7 @@ export function* policyFindings(context: Context): Iterable<Finding> {
       yield { ...blocked, severity: 'warning', affected: [workload.ref, ...workload.pods.map(refOf)] };
   }
   for (const service of view.live('Service')) yield* servicePortFindings(context, service);
-  for (const policy of view.live('NetworkPolicy')) {
+  for (const policy of view.live('NetworkPolicy').filter((one) => !isTeamPolicy(one))) {
     const namespace = namespaceOf(policy);
     for (const { labels, field } of podSelectorsOf(policy)) {
       if (Object.keys(labels).length === 0 || workloads.selectedBy(namespace, labels).length > 0) continue;
@@ -52,7 +53,7 @@ export function* policyFindings(context: Context): Iterable<Finding> {
 
 /** A policy that allows the port of a Service, although packets reach the pods with its target port. */
 function* servicePortFindings({ view, workloads }: Context, service: Of<'Service'>): Iterable<Finding> {
-  const policies = view.within('NetworkPolicy', namespaceOf(service));
+  const policies = view.within('NetworkPolicy', namespaceOf(service)).filter((policy) => !isTeamPolicy(policy));
   const [server] = policies.length > 0 ? workloads.selectedBy(namespaceOf(service), service.spec?.selector) : [];
   if (server === undefined) return;
   const own = policies.filter(({ spec }) => labelSelectorMatcher(spec?.podSelector ?? {}).matches(server.labels));

@@ -11,6 +11,7 @@ import {
   type NftTable,
 } from '#network';
 import { isPodTerminal } from '#pods';
+import { isTeamPolicy } from '#teams';
 import { acceptRules, type Direction, References, selectorOf } from './policy-chain';
 import { SelectorIndex } from './selector-index';
 
@@ -30,9 +31,12 @@ export interface PolicyTableOptions {
 /** An element of a set or map. */
 type Element = readonly [set: string, key: string, value: string];
 
-/** A policy applies to pods in one direction with its own chain. */
+/** A connection must pass each stage. `team` has the ingress rules of the policies of teams. */
+type Stage = Direction | 'team';
+
+/** A policy applies to pods in one stage with its own chain. */
 interface Applied {
-  readonly direction: Direction;
+  readonly stage: Stage;
   readonly chain: string;
   readonly policy: Policy;
 }
@@ -45,10 +49,10 @@ interface Scope {
 }
 
 const directions: readonly Direction[] = ['egress', 'ingress'];
-const endOf = { egress: 'ip saddr', ingress: 'ip daddr' } as const;
+const endOf = { egress: 'ip saddr', ingress: 'ip daddr', team: 'ip daddr' } as const;
 /** After the translation of Service addresses and its errors (-10), and before other firewalls. */
-const priorities = { egress: -9, ingress: -8 } as const;
-/** Up to this number of policies that apply to a pod in one direction, the pod has an element for each, so that a changed pod changes no chains. */
+const priorities = { egress: -9, ingress: -8, team: -7 } as const;
+/** Up to this number of policies that apply to a pod in one stage, the pod has an element for each, so that a changed pod changes no chains. */
 const SLOTS = 4;
 
 /**
@@ -63,6 +67,7 @@ const SLOTS = 4;
  */
 export class CompiledPolicies {
   private readonly references: References;
+  private readonly stages: readonly Stage[];
   private readonly chains = new Map<string, NftChain>();
   private readonly policies = new Map<string, SelectorIndex<readonly Applied[]>>();
   private readonly labels: ReadonlyMap<string, Labels | undefined>;
@@ -81,6 +86,7 @@ export class CompiledPolicies {
   ) {
     this.references = new References(options.addresses ?? 'IPv4');
     this.labels = new Map(namespaces.map(({ metadata }) => [metadata?.name ?? '', metadata?.labels]));
+    this.stages = policies.some(isTeamPolicy) ? [...directions, 'team'] : directions;
     for (const policy of policies) this.add(policy);
   }
 
@@ -102,12 +108,12 @@ export class CompiledPolicies {
       }
     }
     const chains = new Map(this.chains);
-    for (const direction of directions) {
-      const maps = Array.from({ length: SLOTS }, (_, slot) => `${direction}-${slot}`);
+    for (const stage of this.stages) {
+      const maps = Array.from({ length: SLOTS }, (_, slot) => `${stage}-${slot}`);
       for (const map of maps) if (!sets.has(map)) sets.set(map, this.empty(verdicts));
-      const { hook, rules } = baseChain(direction, maps, family === 'bridge', this.references.family);
-      chains.set(direction, { hook, rules: this.inOwnFamily(rules) });
-      if (direction === 'egress' && family !== 'bridge') this.addProxyChains(chains, rules);
+      const { hook, rules } = baseChain(stage, maps, family === 'bridge', this.references.family);
+      chains.set(stage, { hook, rules: this.inOwnFamily(rules) });
+      if (stage === 'egress' && family !== 'bridge') this.addProxyChains(chains, rules);
     }
     return { family, name: this.options.name, chains, sets };
   }
@@ -143,7 +149,8 @@ export class CompiledPolicies {
     const types = policyTypes.length > 0 ? policyTypes : egress.length > 0 ? ['Ingress', 'Egress'] : ['Ingress'];
     const applied = directions
       .filter((direction) => types.includes(direction === 'ingress' ? 'Ingress' : 'Egress'))
-      .map((direction) => ({ direction, chain: `${direction}-${nftIdentifier(`${namespace}/${name}`)}`, policy }));
+      .map((direction): Stage => (direction === 'ingress' && isTeamPolicy(policy) ? 'team' : direction))
+      .map((stage) => ({ stage, chain: `${stage}-${nftIdentifier(`${namespace}/${name}`)}`, policy }));
     const inNamespace = getOrCreate(this.policies, namespace, () => new SelectorIndex());
     inNamespace.add(selectorOf(spec.podSelector ?? {}), applied);
   }
@@ -152,9 +159,8 @@ export class CompiledPolicies {
     const before = this.chains.size;
     for (const pod of pods) {
       if (this.isolated.has(pod) || !this.options.isLocal(pod)) continue;
-      for (const { direction, chain, policy } of this.applied(pod)) {
-        if (!this.chains.has(chain))
-          this.chains.set(chain, { rules: this.inOwnFamily(this.rulesOf(policy, direction)) });
+      for (const { stage, chain, policy } of this.applied(pod)) {
+        if (!this.chains.has(chain)) this.chains.set(chain, { rules: this.inOwnFamily(this.rulesOf(policy, stage)) });
       }
       this.isolated.add(pod);
     }
@@ -164,7 +170,8 @@ export class CompiledPolicies {
     this.elements = new WeakMap();
   }
 
-  private rulesOf({ metadata, spec }: Policy, direction: Direction): readonly string[] {
+  private rulesOf({ metadata, spec }: Policy, stage: Stage): readonly string[] {
+    const direction = stage === 'egress' ? stage : 'ingress';
     const rules =
       direction === 'ingress'
         ? (spec?.ingress ?? []).map(({ from, ports }) => ({ peers: from, ports }))
@@ -176,8 +183,7 @@ export class CompiledPolicies {
     const { peers, blocks, namedPorts } = this.references;
     const empty = (declaration: string) => this.empty({ kind: 'set', declaration });
     return new Map([
-      ['egress-pods', empty('type ipv4_addr;')],
-      ['ingress-pods', empty('type ipv4_addr;')],
+      ...this.stages.map((stage) => [`${stage}-pods`, empty('type ipv4_addr;')] as const),
       ['selves', empty('type ipv4_addr . ipv4_addr;')],
       ...[...peers.keys()].map((name) => [name, empty('type ipv4_addr;')] as const),
       ...[...blocks].map(([name, set]) => [name, this.empty(set, new Map(set.elements))] as const),
@@ -196,12 +202,12 @@ export class CompiledPolicies {
     if (this.references.namedPorts.size > 0) found.push(...this.portsOf(pod, ip));
     if (this.options.isLocal(pod)) {
       const applied = this.applied(pod);
-      for (const direction of directions) {
-        const chains = applied.filter((one) => one.direction === direction).map(({ chain }) => chain);
+      for (const stage of this.stages) {
+        const chains = applied.filter((one) => one.stage === stage).map(({ chain }) => chain);
         if (chains.length === 0) continue;
-        found.push([`${direction}-pods`, ip, ''], ['selves', `${ip} . ${ip}`, '']);
-        const own = chains.length > SLOTS ? [this.combine(direction, chains.sort())] : chains.sort();
-        own.forEach((chain, slot) => found.push([`${direction}-${slot}`, ip, `jump ${chain}`]));
+        found.push([`${stage}-pods`, ip, ''], ['selves', `${ip} . ${ip}`, '']);
+        const own = chains.length > SLOTS ? [this.combine(stage, chains.sort())] : chains.sort();
+        own.forEach((chain, slot) => found.push([`${stage}-${slot}`, ip, `jump ${chain}`]));
       }
     }
     this.elements.set(pod, found);
@@ -212,9 +218,9 @@ export class CompiledPolicies {
    * The chain for pods to which all these policies apply. With an element for each pod and policy, a thousand policies for all pods would
    * take seconds. It remains until a policy changes.
    */
-  private combine(direction: Direction, chains: readonly string[]): string {
+  private combine(stage: Stage, chains: readonly string[]): string {
     const rules = chains.map((chain) => `jump ${chain}`);
-    const name = `${direction}-all-${digest(rules.join())}`;
+    const name = `${stage}-all-${digest(rules.join())}`;
     if (!this.chains.has(name)) this.chains.set(name, { rules });
     return name;
   }
@@ -252,15 +258,15 @@ export class CompiledPolicies {
   }
 }
 
-function baseChain(direction: Direction, maps: readonly string[], isBridged: boolean, addresses: IpFamily) {
-  const address = endOf[direction];
+function baseChain(stage: Stage, maps: readonly string[], isBridged: boolean, addresses: IpFamily) {
+  const address = endOf[stage];
   return {
-    hook: `type filter hook forward priority ${priorities[direction]}; policy accept;`,
+    hook: `type filter hook forward priority ${priorities[stage]}; policy accept;`,
     rules: [
       ...(isBridged ? [`ether type != ${addresses === 'IPv4' ? 'ip' : 'ip6'} accept`] : []),
       // Neighbours find each other with packets that conntrack does not follow (RFC 4861).
       ...(addresses === 'IPv4' ? [] : [`icmpv6 type { ${neighbourDiscovery} } accept`]),
-      `${address} != @${direction}-pods accept`,
+      `${address} != @${stage}-pods accept`,
       'ct state established,related accept',
       // A pod always reaches itself, also through a Service.
       'ip saddr . ip daddr @selves accept',

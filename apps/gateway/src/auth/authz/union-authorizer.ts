@@ -2,6 +2,7 @@ import { Injectable } from '@nestjs/common';
 import { type Attributes, type Authorizer, type Verdict } from './attributes';
 import { NodeAuthorizer } from './node/node-authorizer';
 import { RbacAuthorizer } from './rbac-authorizer';
+import { TeamAuthorizer } from './team-authorizer';
 
 /** Path at which components request NATS credentials. Everybody may call it, since its handler checks the user. */
 export const busCredentialsPath = '/nestor/v1/bus-credentials';
@@ -14,8 +15,8 @@ export const busCredentialsPath = '/nestor/v1/bus-credentials';
 export class UnionAuthorizer implements Authorizer {
   private readonly authorizers: readonly Authorizer[];
 
-  constructor(nodes: NodeAuthorizer, rbac: RbacAuthorizer) {
-    this.authorizers = [nodes, rbac];
+  constructor(nodes: NodeAuthorizer, rbac: RbacAuthorizer, teams: TeamAuthorizer) {
+    this.authorizers = [nodes, rbac, teams];
   }
 
   authorize(attributes: Attributes): Verdict {

@@ -1,6 +1,7 @@
 import { type Duplex } from 'node:stream';
 import { Inject, Injectable } from '@nestjs/common';
 import { badRequest, genericServerResponse } from '#machinery';
+import { dashboardPath } from '../../auth/authz/team-authorizer';
 import { type GatewayConfig } from '../../config';
 import { type ApiRequest } from '../../core/request/api-request';
 import { type PathRoute } from '../../core/request/path-route';
@@ -8,8 +9,6 @@ import { readServerUrls } from '../../core/server-urls';
 import { CONFIG } from '../../core/tokens';
 import { type Backend, dial, secure } from './backend';
 import { forward, forwardUpgrade, type Passage } from './forward';
-
-export const dashboardPath = '/nestor/v1/dashboard';
 
 /**
  * Passes the requests of `nestor dashboard` on other machines to the supervisors of `nestor server`. A POST starts the dashboard, and names

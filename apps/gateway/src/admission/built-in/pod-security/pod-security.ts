@@ -1,6 +1,7 @@
 import { type Namespace, type Pod, type PodTemplateSpec } from '#api';
 import { sameValue } from '#kinds';
 import { compareText, type DeepReadonly, invalid, type KubernetesObject } from '#machinery';
+import { teamOf } from '#teams';
 import { type PodSecurityConfig, type PodSecurityExemptions } from '../../../config';
 import { type RequestAudit } from '../../../core/request/request-audit';
 import { type AdmissionPlugin, type AdmissionRequest, type LookUp, refusal } from '../../admission';
@@ -10,6 +11,8 @@ import { formatStandard, levels, type Standard, violationsOf } from './standards
 
 /** How many existing pods are checked, as upstream. A stricter level must not block the server for long. */
 const maximumCheckedPods = 3000;
+
+const teamAdvice = '; remove these settings: a team uses claims for its files and Services for its ports';
 
 /** Prefix of annotations in the audit log. */
 const annotations = 'pod-security.kubernetes.io';
@@ -38,7 +41,7 @@ export function podSecurityAdmission(
       }
       const isPod = group === '' && plural === 'pods';
       const pod = isPod && checkedSubresources.has(subresource) ? (object as PodView) : undefined;
-      const template = subresource === '' ? templates[`${group}/${plural}`]?.(object) : undefined;
+      const template = subresource === '' ? podTemplates[`${group}/${plural}`]?.(object) : undefined;
       const subject = pod ?? template;
       if (subject === undefined) return;
       if (isPod && old !== undefined && !isSignificant(object, old)) return;
@@ -49,10 +52,14 @@ export function podSecurityAdmission(
       if (request.audit !== undefined) audit(request.audit, subject, policy, pod !== undefined);
       if (pod !== undefined) {
         const violations = violationsOf(pod, policy.enforce);
-        if (violations.length > 0) throw refusal(request, `violates ${describe(policy.enforce, violations)}`);
+        if (violations.length > 0)
+          throw refusal(
+            request,
+            `violates ${describeViolations(policy.enforce, violations)}${teamOf(found) ? teamAdvice : ''}`,
+          );
       }
       const warnings = violationsOf(subject, policy.warn);
-      if (warnings.length > 0) request.warn(`would violate ${describe(policy.warn, warnings)}`);
+      if (warnings.length > 0) request.warn(`would violate ${describeViolations(policy.warn, warnings)}`);
     },
   };
 }
@@ -72,20 +79,20 @@ function audit(log: RequestAudit, pod: PodView, policy: Policy, isEnforced: bool
   if (isEnforced) log.annotate(`${annotations}/enforce-policy`, formatStandard(policy.enforce));
   const violations = violationsOf(pod, policy.audit);
   if (violations.length > 0) {
-    log.annotate(`${annotations}/audit-violations`, `would violate ${describe(policy.audit, violations)}`);
+    log.annotate(`${annotations}/audit-violations`, `would violate ${describeViolations(policy.audit, violations)}`);
   }
 }
 
-function describe(standard: Standard, violations: readonly Violation[]): string {
+export function describeViolations(standard: Standard, violations: readonly Violation[]): string {
   const parts = violations.map(({ reason, detail }) => `${reason} (${detail})`);
   return `PodSecurity "${formatStandard(standard)}": ${parts.join(', ')}`;
 }
 
 type WithTemplate = { spec?: { template?: PodTemplateSpec } };
-const ofSpec = (object: KubernetesObject): PodView | undefined => (object as WithTemplate).spec?.template;
+const ofSpec = (object: DeepReadonly<KubernetesObject>): PodView | undefined => (object as WithTemplate).spec?.template;
 
 /** Return the pod template of a workload. */
-const templates: Readonly<Record<string, (object: KubernetesObject) => PodView | undefined>> = {
+export const podTemplates: Readonly<Record<string, (object: DeepReadonly<KubernetesObject>) => PodView | undefined>> = {
   '/podtemplates': (object) => (object as { template?: PodTemplateSpec }).template,
   '/replicationcontrollers': ofSpec,
   'apps/daemonsets': ofSpec,

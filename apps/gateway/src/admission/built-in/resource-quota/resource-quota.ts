@@ -1,9 +1,12 @@
 import { type ResourceQuota } from '#api';
 import { type DeepReadonly, type KubernetesObject, unknownError } from '#machinery';
 import { type Charge, chargeQuota, isCounted, type LimitedResource, type QuotaContext, uncoveredUsage } from '#quota';
+import { teamNames } from '#teams';
 import { apiServerUser } from '../../../core/request/write-context';
 import { type AdmissionPlugin, type AdmissionRequest, refusal } from '../../admission';
 import { type QuotaChange, QuotaLedger, type QuotaSource } from './quota-ledger';
+
+const teamAdvice = '; use less, or ask an administrator to raise the limit with nestor team set';
 
 /**
  * `ResourceQuota`: refuses objects that exceed a quota of their namespace, and adds the others to the quota's status. The
@@ -77,7 +80,8 @@ function chargeFor(request: AdmissionRequest, context: () => QuotaContext): Char
 function changeFor(request: AdmissionRequest, charge: Charge): QuotaChange {
   return (quota: DeepReadonly<ResourceQuota>) => {
     const verdict = chargeQuota(quota, charge);
-    if (verdict.type === 'refused') throw refusal(request, verdict.cause);
+    const advice = quota.metadata?.name === teamNames.object ? teamAdvice : '';
+    if (verdict.type === 'refused') throw refusal(request, verdict.cause + advice);
     if (verdict.type === 'unaffected') return undefined;
     const status = { ...quota.status, used: verdict.used };
     return { ...quota, metadata: { ...quota.metadata }, status } as KubernetesObject;

@@ -1,0 +1,250 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { resources } from '#api';
+import { type ClosableObjectClient, createKubeconfigClient, loadKubeconfig } from '#client';
+import { ClusterUsers } from '#cluster';
+import { Cluster } from 'nestor/testing';
+import { addTeam, listTeams, removeTeam, setTeam } from '../../apps/nestor/src/team/team';
+import { eventually } from '../tools/eventually';
+
+const directory = mkdtempSync(join(tmpdir(), 'nestor-teams-'));
+const options = { dataDir: directory, kubeconfig: join(directory, 'kubeconfig'), dryRun: false, force: false };
+const backend = { service: { name: 'web', port: { number: 80 } } };
+const container = { name: 'main', image: 'web' };
+const clients: ClosableObjectClient[] = [];
+let cluster: Cluster;
+let admin: ClosableObjectClient;
+let ann: ClosableObjectClient;
+let outsider: ClosableObjectClient;
+let printed: string[] = [];
+let warnings: string[] = [];
+
+async function connect(token?: string): Promise<ClosableObjectClient> {
+  const access = { ...(await loadKubeconfig(options)), ...(token && { token, cert: undefined, key: undefined }) };
+  clients.push(createKubeconfigClient(access, { userAgent: 'test', onWarning: (text) => warnings.push(text) }));
+  return clients.at(-1)!;
+}
+const addUser = async (name: string, role: string, namespace: string) =>
+  connect(await new ClusterUsers(admin).add(name, role, [namespace]));
+const addNamespace = (name: string, labels = {}) => admin.create(resources.namespaces, { metadata: { name, labels } });
+const labelsOf = async (name: string) =>
+  (await admin.get(resources.namespaces, { namespace: '', name })).metadata?.labels;
+const policiesOf = async (namespace: string) => (await admin.list(resources.networkPolicies, { namespace })).items;
+const ingress = (namespace: string, host: string | undefined, metadata = {}, spec = {}) => ({
+  metadata: { namespace, generateName: 'site-', ...metadata },
+  spec: { rules: [{ host, http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }], ...spec },
+});
+const annotated = (name: string, value: string) => ({
+  annotations: { [`nginx.ingress.kubernetes.io/${name}`]: value },
+});
+
+beforeEach(() => {
+  [printed, warnings] = [[], []];
+  jest.spyOn(console, 'log').mockImplementation((line: string) => void printed.push(line));
+});
+beforeAll(async () => {
+  cluster = await Cluster.start({ nodes: 1 });
+  writeFileSync(options.kubeconfig, cluster.kubeconfig);
+  admin = await connect();
+  await addTeam('shop', { ...options, domain: ['Shop.example.com.'], storage: '1Gi' });
+  await addTeam('blog', { ...options, domain: ['blog.shop.example.com', 'www.example.org'] });
+  await addNamespace('plain', { 'nestor.dev/team': 'shop' });
+  ann = await addUser('ann', 'cluster-admin', 'shop');
+  outsider = await addUser('outsider', 'edit', 'plain');
+});
+afterAll(async () => {
+  for (const client of clients) await client.close();
+  await cluster.stop();
+  rmSync(directory, { recursive: true });
+});
+
+describe('domains', () => {
+  it.each(['shop.example.com', 'a.b.shop.example.com', '*.shop.example.com'])(
+    'lets only the team route %s',
+    async (host) => {
+      await ann.create(resources.ingresses, ingress('shop', host), { dryRun: true });
+      await expect(outsider.create(resources.ingresses, ingress('plain', host))).rejects.toThrow(
+        `${host} belongs to the team shop`,
+      );
+    },
+  );
+
+  it.each([
+    ['a longer domain of another team', ingress('shop', 'blog.shop.example.com'), 'belongs to the team blog'],
+    [
+      'a name that only ends alike',
+      ingress('shop', 'myshop.example.com'),
+      "nestor team set shop --domain 'myshop.example.com'",
+    ],
+    ['a rule without a host', ingress('shop', undefined), 'name a host'],
+    [
+      'a default backend',
+      ingress('shop', 'shop.example.com', {}, { defaultBackend: backend }),
+      'instead of a defaultBackend',
+    ],
+    ['a certificate', ingress('plain', 'a.test', {}, { tls: [{ hosts: ['shop.example.com'] }] }), 'the team shop'],
+    ['an alias', ingress('plain', 'a.test', annotated('server-alias', 'b.test, SHOP.example.com')), 'the team shop'],
+    ['a redirect', ingress('plain', 'example.org', annotated('from-to-www-redirect', 'True')), 'the team blog'],
+  ])('refuses %s', async (_, object, cause) => {
+    await expect(admin.create(resources.ingresses, object)).rejects.toThrow(cause);
+  });
+
+  it('gives a team no domain that another team has, or that another namespace serves', async () => {
+    await outsider.create(resources.ingresses, ingress('plain', 'www.served.test', { name: 'served' }));
+    await expect(addTeam('late', { ...options, domain: ['shop.example.com'] })).rejects.toThrow(
+      'belongs to the team shop',
+    );
+    await expect(addTeam('late', { ...options, domain: ['served.test'] })).rejects.toThrow(
+      'Ingress plain/served would lose',
+    );
+    await expect(labelsOf('late')).rejects.toThrow('not found');
+  });
+
+  it('warns about a host of another namespace, and refuses it for a Compose project', async () => {
+    await outsider.create(resources.ingresses, ingress('plain', 'shared.test', { name: 'first' }));
+    const project = ingress('default', 'shared.test', { labels: { 'compose.nestor.dev/project': 'app' } });
+    await expect(admin.create(resources.ingresses, project)).rejects.toThrow('plain/first');
+    await admin.create(resources.ingresses, ingress('default', 'shared.test'));
+    expect(warnings).toEqual([expect.stringContaining('plain/first')]);
+  });
+});
+
+describe('a member', () => {
+  it('cannot lift the limits, even with all rights in the namespace', async () => {
+    const key = { namespace: 'shop', name: 'nestor-team' };
+    const patch = (metadata: object, subresource?: string) =>
+      ann.patch(resources.namespaces, { namespace: '', name: 'shop' }, 'merge', { metadata }, { subresource });
+    const opening = { namespace: 'shop', name: 'open', labels: { 'nestor.dev/team-policy': 'mine' } };
+    for (const attempt of [
+      () => ann.delete(resources.resourceQuotas, key),
+      () => ann.patch(resources.resourceQuotas, key, 'merge', { status: { hard: null } }, { subresource: 'status' }),
+      () => ann.deleteCollection(resources.networkPolicies, { namespace: 'shop' }),
+      () => ann.create(resources.networkPolicies, { metadata: opening, spec: { podSelector: {}, ingress: [{}] } }),
+      () => patch({ labels: { 'pod-security.kubernetes.io/enforce': null } }),
+      () => patch({ labels: { 'nestor.dev/isolated': null } }, 'status'),
+      () => patch({ annotations: { 'nestor.dev/domains': 'example.net' } }),
+    ])
+      await expect(attempt()).rejects.toThrow('ask an administrator');
+  });
+
+  it.each([
+    [{ priorityClassName: 'system-node-critical' }, 'remove priorityClassName'],
+    [{ volumes: [{ name: 'root', hostPath: { path: '/' } }] }, 'a team uses claims'],
+  ])('cannot run a pod with %j, unlike in a namespace with only the fair-share label', async (spec, advice) => {
+    const pod = (namespace: string) => ({
+      metadata: { namespace, name: 'pod' },
+      spec: { containers: [container], ...spec },
+    });
+    await expect(ann.create(resources.pods, pod('shop'))).rejects.toThrow(advice);
+    await outsider.create(resources.pods, pod('plain'), { dryRun: true });
+  });
+
+  it('may reach the dashboard, and retry only the certificates of the team', async () => {
+    const viewer = await addUser('viewer', 'view', 'shop');
+    const record = (name: string, verb = 'delete') => ({
+      resourceAttributes: { verb, group: 'ingress.nestor.dev', resource: 'acmecertificates', name },
+    });
+    const dashboard = { nonResourceAttributes: { verb: 'post', path: '/nestor/v1/dashboard' } };
+    const specs = [
+      dashboard,
+      record('shop.tls'),
+      record('shop.tls', 'update'),
+      record('blog.tls'),
+      record('plain.tls'),
+      record('', 'list'),
+    ];
+    const allowed = async (client: ClosableObjectClient) => {
+      const reviews = await Promise.all(
+        specs.map((spec) => client.create(resources.selfSubjectAccessReviews, { spec })),
+      );
+      return specs.filter((_, index) => reviews[index]?.status?.allowed);
+    };
+    expect(await Promise.all([ann, viewer, outsider].map(allowed))).toEqual([
+      [dashboard, record('shop.tls')],
+      [dashboard],
+      [],
+    ]);
+  });
+
+  it('opens only the target port of a published Service, for as long as it is published', async () => {
+    const metadata = { namespace: 'shop', name: 'mail' };
+    const spec = { type: 'LoadBalancer', selector: { app: 'mail' }, ports: [{ port: 2525, targetPort: 25 }] };
+    await ann.create(resources.services, { metadata, spec });
+    const opening = { podSelector: { matchLabels: spec.selector }, ingress: [{ ports: [{ port: 25 }] }] };
+    await eventually(async () => expect(await policiesOf('shop')).toMatchObject([{}, { spec: opening }]));
+    await expect(
+      admin.create(resources.services, { metadata: { ...metadata, namespace: 'blog' }, spec }),
+    ).rejects.toThrow('shop already publishes port 2525/TCP');
+    await ann.delete(resources.services, metadata);
+    await eventually(async () => expect(await policiesOf('shop')).toHaveLength(1));
+  });
+});
+
+describe('nestor team', () => {
+  it('previews what an existing namespace could not create again, and keeps those objects working', async () => {
+    await addNamespace('old');
+    const metadata = { namespace: 'old', name: 'app' };
+    const template = { spec: { hostNetwork: true, restartPolicy: 'Never', containers: [container] } };
+    await admin.create(resources.cronJobs, {
+      metadata,
+      spec: { schedule: '@yearly', suspend: true, jobTemplate: { spec: { template } } },
+    });
+    await admin.create(resources.services, { metadata, spec: { externalIPs: ['192.0.2.9'], ports: [{ port: 8080 }] } });
+    await admin.create(resources.persistentVolumeClaims, {
+      metadata,
+      spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '20Gi' } } },
+    });
+    await admin.create(resources.ingresses, ingress('old', 'old.test', metadata));
+    expect(await new ClusterUsers(admin).describeReach('old')).toMatch(/files and keys.*nestor team add old$/);
+
+    await expect(addTeam('old', options)).rejects.toThrow('--force');
+    expect(printed.join('\n')).toMatch(
+      /Ingress old\/app.*old\.test.*\n.*externalIPs.*\n.*CronJob.*hostNetwork.*\n.*uses 20Gi/,
+    );
+    await addTeam('old', { ...options, dryRun: true, force: true });
+    expect(await labelsOf('old')).toEqual({ 'kubernetes.io/metadata.name': 'old' });
+    await addTeam('old', { ...options, force: true });
+    await admin.patch(resources.ingresses, metadata, 'merge', { metadata: { labels: { changed: 'yes' } } });
+  });
+
+  it('changes and removes a team of two namespaces, whose contents stay', async () => {
+    await addNamespace('lab-b', { 'pod-security.kubernetes.io/enforce': 'restricted' });
+    await addTeam('lab', { ...options, domain: ['lab.test'], storage: '3Gi', memory: '2Gi', cpu: '1' });
+    await setTeam('lab', { ...options, namespace: ['lab-b'], quota: ['pods=7'], cpu: 'none' });
+    await admin.create(resources.pods, {
+      metadata: { namespace: 'lab', name: 'web' },
+      spec: { containers: [container] },
+    });
+    await listTeams(options);
+    expect(printed.at(-1)).toMatch(/lab +lab.test +0\/3Gi +1\/7 +512Mi\/2Gi +-\nlab +lab-b +lab.test +0\/3Gi +0\/7/);
+    for (const namespace of ['lab', 'lab-b']) await admin.create(resources.ingresses, ingress(namespace, 'lab.test'));
+    await expect(setTeam('lab', { ...options, removeDomain: ['lab.test'] })).rejects.toThrow('--force');
+    await expect(setTeam('lab', { ...options, removeNamespace: ['lab-b'] })).rejects.toThrow(
+      'would lose the host lab.test',
+    );
+
+    await removeTeam('lab', options);
+    await eventually(async () => expect(await policiesOf('lab')).toEqual([]));
+    expect((await admin.list(resources.resourceQuotas, { namespace: 'lab' })).items).toEqual([]);
+    expect((await admin.list(resources.pods, { namespace: 'lab' })).items).toHaveLength(1);
+    expect(await labelsOf('lab-b')).toMatchObject({ 'pod-security.kubernetes.io/enforce': 'restricted' });
+  });
+
+  it("does not hold up the deletion of a team's namespace", async () => {
+    await addTeam('brief', options);
+    await admin.delete(resources.namespaces, { namespace: '', name: 'brief' });
+    await eventually(() => expect(labelsOf('brief')).rejects.toThrow('not found'));
+  });
+
+  it.each([
+    [{ storage: '50' }, 'write it like 50Gi'],
+    [{ quota: ['pod=3'] }, 'standard resource'],
+    [{ domain: ['https://bad.test'] }, 'is not a domain'],
+    [{ namespace: ['bad', 'shop'] }, 'belongs to the team shop'],
+    [{ namespace: ['bad', 'kube-system'] }, 'belongs to the cluster'],
+  ])('refuses %j, and changes nothing', async (flags, cause) => {
+    await expect(addTeam('bad', { ...options, ...flags })).rejects.toThrow(cause);
+    await expect(labelsOf('bad')).rejects.toThrow('not found');
+  });
+});
