@@ -31,7 +31,7 @@ const PARTS = {
   unit: ({ project }) => project === 'unit',
   compose: under('engine/compose/differential/'),
   docker: ({ usesDocker }) => usesDocker,
-  endurance: under('processes/endurance/'),
+  endurance: under('processes/endurance/', 'server/growth/'),
   failover: under('server/failover/chaos'),
   volumes: under('server/volumes/'),
   sequences: under('server/sequences/'),

@@ -21,6 +21,8 @@ const SHUT_DOWN_DISK = `perl -e 'open(my $disk, "<", "/var/lib") or die $!; ioct
 export interface LabOptions {
   /** Each /var/lib is an ext4 file system of its own, so that `cutPower` works. `path` then needs a host that runs. */
   readonly hasDisks?: boolean;
+  /** Default: `8G`. */
+  readonly diskSize?: string;
 }
 
 /** A shell command on a host. */
@@ -280,7 +282,7 @@ export class ServersLab extends NamespaceLab {
     if (!existsSync(disk))
       await this.sh(
         host,
-        `truncate -s 8G ${disk}; mkfs.ext4 -q -E nodiscard,lazy_itable_init,lazy_journal_init ${disk}`,
+        `truncate -s ${this.options.diskSize ?? '8G'} ${disk}; mkfs.ext4 -q -E nodiscard,lazy_itable_init,lazy_journal_init ${disk}`,
       );
     // The kernel unmounts the disk of a crashed host in the background.
     await eventually(() => this.sh(host, `[ -z "$(losetup --associated ${disk})" ]`), START_MS);
