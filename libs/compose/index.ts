@@ -2,12 +2,13 @@
 export { type Build, buildOf } from './src/convert/build';
 export { anonymousClaimName, claimNameOf } from './src/convert/claims';
 export { imageOf } from './src/convert/container';
-export { type Manifest, ServiceContext, type Target } from './src/convert/context';
+export { isDeployed, type Manifest, type ProjectContext, ServiceContext, type Target } from './src/convert/context';
 export { convertProject, formatManifests, manifestsOf, objectId, type Plan } from './src/convert/convert-project';
 export { findUnreadableFiles } from './src/convert/file-objects';
 export { type ServicePlan } from './src/convert/service-plan';
 export {
   digestOf,
+  directoryLabel,
   labelValue,
   membersAnnotation,
   type PodMember,
@@ -20,6 +21,7 @@ export {
   volumeAnnotation,
 } from './src/labels';
 export { exportProject } from './src/load/export-project';
+export { isWithin } from './src/load/files';
 export { type Service, type WatchRule } from './src/load/keys';
 export { loadProject } from './src/load/load-project';
 export { locateFiles, projectNameOf, type ProjectOptions } from './src/load/locate';

@@ -13,6 +13,8 @@ export const unhealthyAfterAnnotation = 'compose.nestor.dev/unhealthy-after';
 export const membersAnnotation = 'compose.nestor.dev/members';
 /** On a claim: the name that the volume has in Docker. */
 export const volumeAnnotation = 'compose.nestor.dev/volume';
+/** On a claim that stands for a directory of the project. Docker's `down --volumes` never deletes a directory. */
+export const directoryLabel = 'compose.nestor.dev/directory';
 
 export interface PodMember {
   /** As in `serviceLabel`. */

@@ -20,6 +20,8 @@ export interface Project {
   readonly configs: Dictionary<Named<FileSource>>;
   readonly secrets: Dictionary<Named<FileSource>>;
   readonly lookup: Lookup;
+  /** The results of `lookup` so far. */
+  readonly variables: ReadonlyMap<string, string | undefined>;
 }
 
 /** What `depends_on` names, and what `links`, `volumes_from` and shared namespaces imply. */

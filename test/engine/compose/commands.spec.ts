@@ -110,6 +110,47 @@ describe('nestor compose on simulated nodes', () => {
     expect(namespace.metadata?.deletionTimestamp).toBeUndefined();
   });
 
+  it('runs under Pod Security and a quota, hides passwords, and changes nothing that the cluster would refuse', async () => {
+    const namespace = 'limited';
+    const labels = {
+      'compose.nestor.dev/project': namespace,
+      'pod-security.kubernetes.io/enforce': 'baseline',
+      'pod-security.kubernetes.io/warn': 'restricted',
+    };
+    const hard = { pods: '1', 'requests.storage': '2Gi' };
+    await cluster.apply([
+      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } },
+      { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { namespace, name: 'small' }, spec: { hard } },
+    ]);
+    const file = (keys = '') =>
+      `services: { db: { image: db, ports: ['5432:5432'], env_file: db.env, volumes: [./data:/data, ./db.env:/.env], ${keys} } }`;
+    writeFileSync(join(directory, 'db.env'), 'PASSWORD=sesame');
+    expect(await compose(namespace, file(), 'up')).toContain(':5432->5432/tcp');
+    for (const kind of ['deployments', 'pods', 'configMaps'] as const)
+      expect(JSON.stringify(await cluster.client.list<object>(resources[kind], { namespace }))).not.toContain('sesame');
+
+    const before = await podsIn(namespace);
+    await expect(compose(namespace, file('cap_add: [NET_ADMIN]'), 'up')).rejects.toThrow(
+      /refuses the service db.*NET_ADMIN/,
+    );
+    await expect(compose(namespace, file('scale: 2'), 'up')).rejects.toThrow('the quota small allows pods=1');
+    expect(await podsIn(namespace)).toEqual(before);
+
+    // The quota is full, but the old pod frees its share.
+    writeFileSync(join(directory, 'compose.yaml'), file('hostname: $PASSWORD'));
+    const flags = [
+      '--project-directory',
+      directory,
+      '--env-file',
+      join(directory, 'db.env'),
+      '--kubeconfig',
+      kubeconfig,
+    ];
+    const { stderr } = await cli.nestor('compose', '-p', namespace, 'up', ...flags);
+    expect(stderr).toMatch(/would violate PodSecurity "restricted[^]*PASSWORD has a value that viewers/);
+    expect(await compose(namespace, file(), 'down', '-v')).toMatch(/Kept the volumes data-.*\n$/);
+  }, 120_000);
+
   describe('with several files in one project', () => {
     const db = `services: { db: { image: db, restart: always, volumes: ['data:/data', /cache], configs: [tuning] } }
 configs: { tuning: { content: fast } }

@@ -20,7 +20,7 @@ import {
 import { ApiError, errorMessage, hasReason, systemClock, UserError } from '#machinery';
 import { ChildExit } from '#terminal';
 import { terminalReporter } from '../image/terminal-reporter';
-import { type ComposeOptions, namespaceOf, projectOptionsOf, withProjectErrors } from './options';
+import { type ComposeOptions, namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
 
 export interface ClusterOptions extends ComposeOptions {
   readonly dataDir: string;
@@ -33,13 +33,16 @@ export async function withCluster<T>(options: ClusterOptions, use: (cluster: Clu
   const { access, directory } = await selectCluster(options).catch((error: unknown) => {
     throw error instanceof KubeconfigError ? new UserError(error.message) : error;
   });
-  const client = createKubeconfigClient(access, { userAgent: 'nestor-compose' });
+  const warn = warningPrinter();
+  const onWarning = (text: string): void => warn(undefined, text);
+  const client = createKubeconfigClient(access, { userAgent: 'nestor-compose', onWarning });
   try {
     return await use({ client, access, local: directory && localCluster(directory) });
   } catch (error) {
     if (directory !== undefined && hasReason(error, 'ServiceUnavailable'))
       throw new UserError(`the cluster at ${access.server} does not respond; see ${commandFor(directory, 'status')}`);
-    if (options.namespace === undefined && hasReason(error, 'Forbidden'))
+    const lacksRole = hasReason(error, 'Forbidden') && /cannot \w+ resource/.test(errorMessage(error));
+    if (options.namespace === undefined && lacksRole)
       throw new UserError(`${errorMessage(error)}; if your role is limited to one namespace, add --namespace`);
     throw error instanceof ApiError ? new UserError(error.message, { cause: error }) : error;
   } finally {

@@ -17,7 +17,8 @@ import {
   type Reporter,
   type Session,
 } from './state/session';
-import { up, type UpRequest } from './up/up';
+import { up } from './up/up';
+import { type UpRequest } from './up/up-flags';
 
 /** The flags that select a project. `file` is the name under which the command gets the content. */
 interface Selection {

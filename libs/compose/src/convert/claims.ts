@@ -12,8 +12,10 @@ import {
   type Target,
 } from './context';
 
-/** Most storage classes need a size. `local-path` does not enforce it. */
-const CLAIM_SIZE = '10Gi';
+const MIB = 1024 ** 2;
+const CLAIM_BYTES = 10 * 1024 * MIB;
+/** How many claims without a size fit into a small quota. */
+const CLAIMS_PER_QUOTA = 10;
 
 /** A mount of a claim that starts with what the image has at `mountPath`. */
 export interface ImageContent {
@@ -43,7 +45,12 @@ export function claimOf(owner: ServiceContext, { source, target }: Mount): Manif
   const anonymous = `${owner.name}:${target}`;
   const name = source ? claimNameOf(owner.project, source, owner.target.claims) : anonymousClaimName(anonymous);
   const metadata = resourceMetadata(owner.parent, name, volume ?? {});
-  const { class: storageClassName, size } = (isProduction(owner.target) && volume?.['x-nestor']) || {};
+  const hasSettings = isProduction(owner.target) || owner.target.isTeam;
+  const { class: storageClassName, size } = (hasSettings && volume?.['x-nestor']) || {};
+  const share = Math.floor((owner.target.storageQuota ?? Infinity) / CLAIMS_PER_QUOTA / MIB) * MIB;
+  const storage = byteQuantity(size || Math.min(CLAIM_BYTES, share || MIB));
+  if (!size && share < CLAIM_BYTES && !volume?.external && !owner.target.claims?.has(name))
+    owner.warn('volumes', `the new volume ${name} gets ${storage} of the quota; x-nestor.size sets a volume's size`);
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
@@ -51,7 +58,7 @@ export function claimOf(owner: ServiceContext, { source, target }: Mount): Manif
     spec: {
       accessModes: ['ReadWriteOnce'],
       storageClassName,
-      resources: { requests: { storage: size ? byteQuantity(size) : CLAIM_SIZE } },
+      resources: { requests: { storage } },
     },
   };
 }

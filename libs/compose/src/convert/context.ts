@@ -19,6 +19,14 @@ export interface Target {
   readonly imageVolumes?: ReadonlyMap<string, readonly string[]>;
   /** By service: the `Healthcheck` in the configuration of its image. Undefined until the images have been read. */
   readonly imageHealthChecks?: ReadonlyMap<string, object | undefined>;
+  /** Whether Pod Security forbids host ports and host paths in the namespace. */
+  readonly forbidsHost?: boolean;
+  /** Whether the namespace belongs to a team of Nestor. */
+  readonly isTeam?: boolean;
+  /** The bytes that all claims of the namespace may request. */
+  readonly storageQuota?: number;
+  /** By `CONTAINER:MOUNT_PATH`: the paths of the node that older versions have mounted. */
+  readonly nodePaths?: Readonly<Record<string, string>>;
   /** Whether this machine is one of the cluster's servers. */
   readonly isServer?: boolean;
   /** Only for a Nestor cluster on this machine. */
@@ -32,6 +40,11 @@ export interface Target {
 /** Whether the keys under `x-nestor` apply: on all clusters except the cluster of `nestor up`. */
 export function isProduction({ local, isServer }: Target): boolean {
   return local === undefined || isServer === true;
+}
+
+/** Whether `up` applies the objects to a cluster or namespace that others share. */
+export function isDeployed(target: Target): boolean {
+  return target.isManaged && (isProduction(target) || target.forbidsHost === true);
 }
 
 export interface ProjectContext {

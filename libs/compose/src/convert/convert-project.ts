@@ -9,6 +9,7 @@ import { withDomainDefaults } from './domain';
 import { fileObjectName } from './file-objects';
 import { planServices } from './group-services';
 import { attachedNetworksOf, networkPolicyNames, networkPolicyOf } from './networks';
+import { withDirectoryVolumes } from './project-directories';
 import { type ServicePlan } from './service-plan';
 
 /** What a project is in Kubernetes. */
@@ -38,7 +39,7 @@ export function objectId({ kind, metadata }: { kind?: string; metadata?: { name?
 
 /** Converts the selected services. Reads the files of configs, secrets and copied bind mounts. @throws ComposeError */
 export function convertProject(given: ProjectContext): Plan {
-  const context = withDomainDefaults(given);
+  const context = withDirectoryVolumes(withDomainDefaults(given));
   const { project, target } = context;
   const contexts = project.selected.map((name) => new ServiceContext(context, name));
   const services = planServices(contexts).map((plan) => ({ ...plan, workload: withoutEmpty(plan.workload) }));

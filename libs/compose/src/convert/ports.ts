@@ -3,7 +3,7 @@ import { isValidPortName } from '#machinery';
 import { type Port } from '../load/keys';
 import { parsePortRange } from '../load/short-syntax';
 import { replicasOf } from '../project';
-import { type Manifest, type ServiceContext } from './context';
+import { isDeployed, isProduction, type Manifest, type ServiceContext } from './context';
 import { exposedPortsOf } from './names';
 import { isConfined, policy } from './networks';
 import { portForwarderOf } from './port-forwarder';
@@ -15,16 +15,18 @@ export interface Publication {
 }
 
 /** A port of the host can belong to only one pod, so several replicas and overlapping updates need a Service. */
-function needsBalancing({ service }: ServiceContext): boolean {
-  if (service.deploy?.mode === 'global') return false;
+function needsBalancing({ service, target }: ServiceContext, port: Port): boolean {
+  if (target.forbidsHost) return true;
+  if (service.deploy?.mode === 'global' || port.mode === 'host') return false;
   return replicasOf(service) > 1 || service.deploy?.update_config?.order === 'start-first';
 }
 
 /** Publishes `ports`: as host ports, through a Service if replicas share them, and as node ports if the file names no number. */
 export function publicationOf(context: ServiceContext): Publication {
   const ports = publishablePortsOf(context);
+  if (isDeployed(context.target)) reportPublicPorts(context, ports);
   const numbered = ports.filter((port) => hostPortOf(port) !== undefined);
-  const balanced = numbered.filter((port) => needsBalancing(context) && port.mode !== 'host');
+  const balanced = numbered.filter((port) => needsBalancing(context, port));
   const random = ports.filter((port) => !numbered.includes(port));
   const published = ports.map((port) => containerPortOf(context, port, !balanced.includes(port)));
   const exposed = exposedPortsOf(context).filter(
@@ -43,6 +45,21 @@ export function publicationOf(context: ServiceContext): Publication {
   };
 }
 
+function usesLoadBalancer({ target }: ServiceContext): boolean {
+  return target.local === undefined || target.forbidsHost === true;
+}
+
+function reportPublicPorts(context: ServiceContext, ports: readonly Port[]): void {
+  if (context.service.network_mode === 'host')
+    context.warn('network_mode', 'every port on which the service listens is public; remove this key to close them');
+  for (const port of ports.filter(({ host_ip: address = '' }) => !/^(127\.|::1$)/.test(address))) {
+    const where = `${hostAddressOf(port) ?? 'all addresses'}, port ${hostPortOf(port) ?? 'chosen by the cluster'}`;
+    const closed = `127.0.0.1:${hostPortOf(port) ?? port.target}:${port.target}`;
+    const advice = `to close it, remove it or write "${closed}"; other services still reach it`;
+    context.warn('ports', `${port.target}/${port.protocol ?? 'tcp'} is public (${where}); ${advice}`, port);
+  }
+}
+
 function publishablePortsOf(context: ServiceContext): Port[] {
   const { ports = [], network_mode: mode } = context.service;
   if (mode?.startsWith('service:')) return [];
@@ -55,11 +72,11 @@ function publishablePortsOf(context: ServiceContext): Port[] {
     if (port.target < 1 || port.target > 65_535) throw context.error('ports', 'target must be from 1 to 65535', port);
     if (port.published?.includes('-')) context.warn('ports', `only the first port of ${port.published} is used`, port);
     if (port.app_protocol) context.warn('ports', 'app_protocol has no effect', port);
-    const isShared = needsBalancing(context) && port.mode !== 'host' && context.target.local === undefined;
+    const isShared = needsBalancing(context, port) && usesLoadBalancer(context);
     if (hostAddressOf(port) === undefined || (hostPortOf(port) !== undefined && !isShared)) return true;
     context.warn(
       'ports',
-      `${port.target} is not published, because a Service cannot listen only on ${port.host_ip}`,
+      `${port.target} is not published, because a Service cannot listen only on ${port.host_ip}; use kubectl port-forward`,
       port,
     );
     return false;
@@ -91,9 +108,15 @@ function containerPortOf(context: ServiceContext, port: Port, isOnHost: boolean)
 
 /** Without root, a local cluster has no load balancers, so there a pod holds the host ports. */
 function balancerOf(context: ServiceContext, ports: readonly Port[]): Manifest[] {
-  if (context.target.local === undefined) {
-    context.warn('ports', 'replicas share these ports through a Service, which needs a load balancer');
-    return [serviceOf(context, 'published', 'LoadBalancer', ports)];
+  const { target } = context;
+  if (usesLoadBalancer(context)) {
+    if (!target.forbidsHost)
+      context.warn('ports', 'replicas share these ports through a Service, which needs a load balancer');
+    const balancer = serviceOf(context, 'published', 'LoadBalancer', ports);
+    // Nestor's servers need no node ports, which would be public, too.
+    if (target.isTeam && isProduction(target))
+      balancer.spec = { ...balancer.spec, allocateLoadBalancerNodePorts: false };
+    return [balancer];
   }
   const service = serviceOf(context, 'published', 'ClusterIP', ports);
   const hostPorts = ports.map((port) => ({
@@ -131,7 +154,7 @@ function serviceOf(
 /** Everybody outside the cluster. Where the addresses of pods are unknown: everybody. */
 function openingSources({ target }: ServiceContext) {
   const { podCidrs } = target.local ?? {};
-  if (podCidrs === undefined) return undefined;
+  if (podCidrs === undefined || target.forbidsHost) return undefined;
   const [ipv4, ipv6] = [false, true].map((isIpv6) => podCidrs.filter((cidr) => cidr.includes(':') === isIpv6));
   return [{ ipBlock: { cidr: '0.0.0.0/0', except: ipv4 } }, { ipBlock: { cidr: '::/0', except: ipv6 } }];
 }

@@ -8,6 +8,7 @@ import { claimOf, type ImageContent } from './claims';
 import { byteQuantity, ServiceContext } from './context';
 import { mountCopy, mountFiles } from './file-objects';
 import { PodMounts, type VolumeSource } from './pod-mounts';
+import { isProjectPath } from './project-directories';
 
 export interface Storage {
   readonly pod: PodMounts;
@@ -82,14 +83,21 @@ function mountTmpfs(context: ServiceContext, pod: PodMounts, entry: string): voi
 function mountBind(context: ServiceContext, pod: PodMounts, mount: Mount): void {
   const { source, bind } = mount;
   if (source === undefined) throw context.error('volumes', 'a bind mount needs a source', mount);
-  if (context.target.local === undefined) {
-    if (mountCopy(context, pod, mount))
-      return context.warn(
-        'volumes',
-        "the container gets read-only copies of the project's files, from ConfigMaps",
-        mount,
-      );
-    context.warn('volumes', `${source} is a path on the pod's node; use a named volume or a config`, mount);
+  const { local, forbidsHost } = context.target;
+  const isOnNode = mount['x-nestor']?.on_node === true;
+  const isOwn = isProjectPath(context, mount);
+  if ((isOwn || (local === undefined && !isOnNode)) && mountCopy(context, pod, mount))
+    return context.warn('volumes', "the container gets read-only copies of the project's files", mount);
+  if (isOwn) {
+    const advice =
+      'use a named volume for data, put code into the image, or add :ro to copy up to 100 files and 1 MiB from below the project directory';
+    throw context.error('volumes', `the cluster would not have the files of ${source}; ${advice}`, mount);
+  }
+  if (forbidsHost && ['/etc/localtime', '/etc/timezone'].includes(source))
+    return context.warn('volumes', `${source} is left out, because the namespace forbids it; set TZ instead`, mount);
+  if (local === undefined || forbidsHost) {
+    if (!isOnNode)
+      context.warn('volumes', `${source} is a path on the pod's node; use a named volume or a config`, mount);
   } else if (!(bind?.create_host_path ?? bind !== undefined) && !existsSync(source))
     throw context.error('volumes', `${source} does not exist; create it, or set bind.create_host_path`, mount);
   const isEngineSocket = /(docker|podman)\.sock$/.test(source);

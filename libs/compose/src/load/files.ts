@@ -1,4 +1,5 @@
 import { readFileSync, statSync } from 'node:fs';
+import { sep } from 'node:path';
 import { errorMessage } from '#machinery';
 import { ComposeError, type Position } from '../problems';
 
@@ -35,4 +36,8 @@ export function readText(file: string, position?: Position): string {
 /** Also true for a named pipe, in which password managers provide `.env`. */
 export function isReadableAsFile(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() === false;
+}
+
+export function isWithin(path: string, directory: string, separator: string = sep): boolean {
+  return path === directory || path.startsWith(directory.endsWith(separator) ? directory : directory + separator);
 }

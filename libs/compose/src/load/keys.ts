@@ -156,6 +156,7 @@ const mount = mapping(
     volume: mapping({ nocopy: boolean, subpath: text, labels: warning('give the labels to a named volume') }),
     tmpfs: mapping({ size: bytes, mode: warning('all users can write to a tmpfs') }),
     image: mapping({ subpath: text }),
+    'x-nestor': mapping({ on_node: boolean }),
   },
   ['type', 'target'],
 );

@@ -45,7 +45,9 @@ function readProject(
   missing: ComposeError[],
 ): Project {
   const { warn } = options;
-  const { name, directory, files, documents, lookup } = locateProject(options);
+  const { name, directory, files, documents, lookup: find } = locateProject(options);
+  const variables = new Map<string, string | undefined>();
+  const lookup: Lookup = (variable) => variables.set(variable, find(variable)).get(variable);
   const file = mergeDocuments(documents, { lookup, warn, missing, directory, including: [] });
   const all = file.services ?? {};
   if (Object.keys(all).length === 0) throw new ComposeError(documents[0]?.position, 'the project has no services');
@@ -59,6 +61,7 @@ function readProject(
     directory,
     files,
     lookup,
+    variables,
     selected,
     services: { ...all, ...resolved },
     networks: withNames<Network>({ default: {}, ...file.networks }, name),

@@ -1,4 +1,4 @@
-import { posix } from 'node:path';
+import { isAbsolute, posix } from 'node:path';
 import { ComposeError } from '../problems';
 import {
   type Dictionary,
@@ -82,13 +82,17 @@ export const shortMount: Shape<ShortMount> = {
   },
 };
 
+/** Marks a bind mount whose source the file gives as `./data`, `../data` or `~/data`. */
+export const relativeSource = Symbol('relativeSource');
+
 export function withCleanPaths<T extends Pick<ShortMount, 'source' | 'target'> & { readonly type: string }>(
   mount: T,
   { directory }: { readonly directory: string },
 ): T {
   const target = posix.normalize(mount.target).replace(/(?<=.)\/$/, '');
   if (mount.type !== 'bind' || mount.source === undefined) return { ...mount, target };
-  return { ...mount, target, source: resolvePath(mount.source, directory) };
+  const source = resolvePath(mount.source, directory);
+  return { ...mount, target, source, ...(!isAbsolute(mount.source) && { [relativeSource]: true }) };
 }
 
 export function isRemote(context: string): boolean {

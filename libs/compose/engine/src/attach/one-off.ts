@@ -17,6 +17,7 @@ import {
 import { UserError } from '#machinery';
 import { startOnAttachAnnotation } from '#pods';
 import { type LiveObject, type ProjectObjects } from '../state/project-objects';
+import { saltOf } from '../up/private-values';
 import { type UpOptions } from '../up/up-flags';
 import { type ProcessOptions } from './exec';
 
@@ -93,6 +94,8 @@ export async function createOneOffPod(
   const name = `${objectName(service.name)}-run-${id}`;
   const matchLabels = { 'compose.nestor.dev/run': name };
   const policies: NetworkPolicy[] = service.objects.filter(({ kind }) => kind === 'NetworkPolicy');
+  const secrets = service.objects.filter(saltOf);
+  const isGated = policies.length + secrets.length > 0;
   const manifest: Manifest & Pod = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -108,18 +111,23 @@ export async function createOneOffPod(
     spec: {
       ...spec,
       containers: spec?.containers.map((container) => ({ ...container, stdinOnce: isAttached })) ?? [],
-      schedulingGates: policies.length === 0 ? undefined : [{ name: 'compose.nestor.dev/policies' }],
+      schedulingGates: isGated ? [{ name: 'compose.nestor.dev/policies' }] : undefined,
     },
   };
   await objects.apply(manifest);
   const pod = { ...(await client.get(resources.pods, { namespace, name })), kind: 'Pod' };
-  // The pod gets its own copies of the service's policies before it starts, and they are deleted with it.
+  // The pod gets its own copies of the service's policies and Secrets before it starts, and they are deleted with it.
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name, uid: pod.metadata?.uid ?? '' }];
   for (const policy of policies)
     await client.create(resources.networkPolicies, {
       metadata: { name: `${policy.metadata?.name}-run-${id}`, namespace, ownerReferences },
       spec: { ...policy.spec, podSelector: { matchLabels } },
     });
-  if (policies.length > 0) await objects.patch(pod, { spec: { schedulingGates: null } });
+  for (const secret of secrets)
+    await client.create(resources.secrets, {
+      ...secret,
+      metadata: { name: secret.metadata.name, namespace, ownerReferences },
+    });
+  if (isGated) await objects.patch(pod, { spec: { schedulingGates: null } });
   return pod;
 }

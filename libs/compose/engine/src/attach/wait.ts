@@ -7,7 +7,8 @@ import { POLL_MS, type ProjectObjects } from '../state/project-objects';
 import { checkServiceNames, type ReplicaPod, replicaPods } from '../state/replicas';
 import { type Session } from '../state/session';
 import { memberNames } from '../up/convergence';
-import { startProject, type UpRequest } from '../up/up';
+import { startProject } from '../up/up';
+import { type UpRequest } from '../up/up-flags';
 import { withLogs } from './logs';
 
 const KILLED = 137;

@@ -1,7 +1,9 @@
 import { resources } from '#api';
+import { directoryLabel } from '#compose';
 import { ignoring } from '#machinery';
 import { findDataAtRisk } from '../state/container-data';
 import { removeNamespaceIfEmpty } from '../state/namespace';
+import { recordNodePaths } from '../state/node-paths';
 import { isClaim, isWorkload, type LiveObject, serviceOf, shownName } from '../state/project-objects';
 import { checkServiceNames } from '../state/replicas';
 import { type Session } from '../state/session';
@@ -37,6 +39,7 @@ export async function down(session: Session, named: readonly string[], options: 
   if (owned.length === 0) reporter.say(`Project ${objects.project} has nothing in the namespace ${objects.namespace}`);
   const removable = selectRemovable(scope, owned);
   const inContainers = await findDataAtRisk(session);
+  await recordNodePaths(session, owned);
   for (const group of inStopOrder(removable.filter(isWorkload))) await removeWorkloads(session, group, options.timeout);
   await objects.remove(removable.filter((object) => !isWorkload(object)));
   for (const [service, paths] of inContainers) {
@@ -95,12 +98,12 @@ async function removeOrKeepClaims(
     named.length === 0 || owned.some((one) => isWorkload(one) && !staying.includes(one) && uses(one, claim));
   const selected =
     project === undefined
-      ? claims.filter(isMeant)
+      ? claims.filter((claim) => isMeant(claim) && !claim.metadata?.labels?.[directoryLabel])
       : selectClaims(objects, named.length === 0 ? project : { ...project, selected: named }, owned);
   if (named.length === 0)
     reportKept(
       claims.filter((claim) => !selected.includes(claim)),
-      `, which are external or not mounted by these services; kubectl -n ${namespace} delete pvc NAME deletes one`,
+      `, which are external, stand for directories, or are not mounted by these services; kubectl -n ${namespace} delete pvc NAME deletes one`,
     );
   if (!deletesVolumes) return reportKept(selected, '; down --volumes deletes them');
   const pods = (await client.list(resources.pods, { namespace })).items.map((pod) => ({ ...pod, kind: 'Pod' }));

@@ -2,6 +2,7 @@
 import { dependenciesOf, labelValue, type ServicePlan } from '#compose';
 import { UserError } from '#machinery';
 import { findDataAtRisk } from '../state/container-data';
+import { recordNodePaths } from '../state/node-paths';
 import { Observer } from '../state/observer';
 import { splitByService } from '../state/pod-members';
 import { isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
@@ -92,6 +93,7 @@ export async function rm(
   if (services.length === 0) return selection.reporter.say('No stopped containers');
   selection.reporter.say(`Going to remove ${services.join(', ')}`);
   if (!(await options.confirm())) return;
+  await recordNodePaths(session, owned);
   if (options.volumes === true) await removeWithAnonymousVolumes(objects, owned, services);
   await objects.remove(stopped);
   await objects.remove(

@@ -126,7 +126,7 @@ export function inStopOrder(workloads: readonly LiveObject[]): (readonly LiveObj
   return free.length === 0 ? [workloads] : [free, ...inStopOrder(workloads.filter((one) => !free.includes(one)))];
 }
 
-/** Whether a pod or workload mounts a claim, ConfigMap or Secret, or is selected by a NetworkPolicy. */
+/** Whether a pod or workload refers to a claim, ConfigMap or Secret, or is selected by a NetworkPolicy. */
 export function uses(user: LiveObject, object: LiveObject): boolean {
   const { metadata, spec }: DeepReadonly<PodTemplateSpec> =
     (user as { spec?: { template?: PodTemplateSpec } }).spec?.template ?? user;
@@ -134,6 +134,9 @@ export function uses(user: LiveObject, object: LiveObject): boolean {
     return labelSelectorMatcher((object as DeepReadonly<NetworkPolicy>).spec?.podSelector).matches(
       metadata?.labels ?? {},
     );
+  const variables = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].flatMap(({ env = [] }) => env);
+  const secrets = variables.map(({ valueFrom }) => valueFrom?.secretKeyRef?.name);
+  if (object.kind === 'Secret' && secrets.includes(object.metadata?.name)) return true;
   return (spec?.volumes ?? []).some(({ persistentVolumeClaim: claim, configMap, secret }) => {
     const names: Record<string, string | undefined> = {
       PersistentVolumeClaim: claim?.claimName,

@@ -1,7 +1,16 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, posix, relative, sep } from 'node:path';
 import { execInPod } from '#client/streams';
-import { ComposeError, digestOf, positionOf, type Project, type Service, throwAll, type WatchRule } from '#compose';
+import {
+  ComposeError,
+  digestOf,
+  isWithin,
+  positionOf,
+  type Project,
+  type Service,
+  throwAll,
+  type WatchRule,
+} from '#compose';
 import { countOf, delay, pollUntil, UserError } from '#machinery';
 import { holdHostMutex } from '#process';
 import { commandOf, exitCodeOf } from '../attach/exec';
@@ -11,7 +20,7 @@ import { type Session } from '../state/session';
 import { up, type UpSummary } from '../up/up';
 import { ContainerFiles } from './container-files';
 import { type Owner, packFiles } from './file-archive';
-import { isWithin, WatchedFiles } from './watched-files';
+import { WatchedFiles } from './watched-files';
 
 /** An editor saves a file in several steps. */
 const SETTLE_MS = 50;

@@ -1,16 +1,12 @@
 import { existsSync, type FSWatcher, lstatSync, readdirSync, readFileSync, statSync, watch } from 'node:fs';
 import { dirname, join, posix, relative, resolve, sep } from 'node:path';
-import { type Service, type WatchRule } from '#compose';
+import { type Service, isWithin, type WatchRule } from '#compose';
 
 /** Git's files, and the temporary files of editors. */
 const alwaysIgnored = ['.git', '.idea', '*___jb_???___', '.#*', '#*#', '4913', '*~', '.*.sw?', '.*.kate-swp'].map(
   (name) => `**/${name}`,
 );
 const wildcards: Readonly<Record<string, string>> = { '**/': '(.*/)?', '**': '.*', '*': '[^/]*', '?': '[^/]' };
-
-export function isWithin(path: string, directory: string, separator: string = sep): boolean {
-  return path === directory || path.startsWith(directory.endsWith(separator) ? directory : directory + separator);
-}
 
 /** Patterns as in `.dockerignore`: each also matches what is below it, `!` makes an exception, and the last match decides. */
 class Patterns {

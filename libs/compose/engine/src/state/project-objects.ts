@@ -59,7 +59,7 @@ export function shownName(object: LiveObject): string {
   return `${object.kind.toLowerCase()}/${object.metadata?.name}`;
 }
 
-function resourceOf({ kind }: { readonly kind: string }): Resource<KubernetesObject> {
+export function resourceOf({ kind }: { readonly kind: string }): Resource<KubernetesObject> {
   const resource = allResources.find((candidate) => candidate.kind === kind);
   if (resource === undefined) throw new Error(`a project has no objects of the kind ${kind}`);
   return resource;

@@ -12,6 +12,13 @@ const guestImageIdsAnnotation = 'compose.nestor.dev/guest-image-ids';
 /** On a workload: the workloads that must outlive it, with commas between them. */
 export const dependsOnAnnotation = 'compose.nestor.dev/depends-on';
 
+/** On the workloads of all versions that keep a project's directories in claims and its variables in Secrets. */
+export const formatAnnotation = 'compose.nestor.dev/format';
+
+export function isFromOlderVersion({ metadata }: LiveObject): boolean {
+  return metadata?.annotations?.[formatAnnotation] === undefined;
+}
+
 /** Gives each workload its revision. It also changes with a new image. */
 export function withRevisions(services: readonly ServicePlan[], imageIds: ReadonlyMap<string, string>): ServicePlan[] {
   return services.map((service) => {

@@ -35,6 +35,8 @@ const TOLERATED_RESTARTS = 1;
 const TOLERATED_PROMPT_RESTARTS = 4;
 /** How long a container that has crashed before must run until it counts as running. */
 const RECOVERY_MS = 5000;
+/** A quota still counts a replaced pod for a moment, and refuses its successor until then. */
+const QUOTA_LAG_MS = 5000;
 const hopelessReasons = /^(ErrImage|ImagePullBackOff|InvalidImageName|RegistryUnavailable|CreateContainer)/;
 
 /** The pods of a workload, also those that have ended. */
@@ -143,7 +145,9 @@ function obstacleOf(
 /** Admission refuses the pods, for example because of a quota. */
 function refusalOf(workload: LiveWorkload, { warnings, now, patienceMs }: Observation): string | undefined {
   const name = workload.metadata?.name ?? '';
-  const event = warnings.findLast(({ involvedObject: { kind, name: owner = '' }, reason, lastTimestamp = '' }) => {
+  const event = warnings.findLast(({ involvedObject, reason, message, firstTimestamp = '', lastTimestamp = '' }) => {
+    if (message?.includes('exceeded quota') && now - Date.parse(firstTimestamp) < QUOTA_LAG_MS) return false;
+    const { kind, name: owner = '' } = involvedObject;
     const isOwn = (kind === 'ReplicaSet' ? owner.replace(/-[^-]+$/, '') : owner) === name;
     return isOwn && reason === 'FailedCreate' && now - Date.parse(lastTimestamp) < patienceMs;
   });

@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { type PodTemplateSpec, resources } from '#api';
 import { type Manifest, type Target } from '#compose';
-import { type DeepReadonly, ignoring, UserError } from '#machinery';
+import { type DeepReadonly, ignoring, parseQuantity, quantityToNumber, UserError } from '#machinery';
 import { hostPortsOf } from '#pods';
 import { type ProjectObjects } from './project-objects';
 import { type Cluster } from './session';
@@ -23,6 +23,23 @@ export async function describeTarget({ client, local }: Cluster, namespace: stri
     isSimulated,
     isServer: local?.isServer,
     local: local && machine,
+  };
+}
+
+/** What the namespace allows, as far as the user may read it. */
+export async function describeLimits({ client, namespace }: ProjectObjects) {
+  const [found, list] = await Promise.all([
+    ignoring(client.get(resources.namespaces, { namespace: '', name: namespace }), 'NotFound', 'Forbidden'),
+    ignoring(client.list(resources.resourceQuotas, { namespace }), 'Forbidden'),
+  ]);
+  const labels = found?.metadata?.labels ?? {};
+  const quotas = list?.items ?? [];
+  const sizes = quotas.flatMap(({ spec }) => spec?.hard?.['requests.storage'] ?? []);
+  return {
+    quotas,
+    isTeam: 'nestor.dev/team' in labels,
+    forbidsHost: (labels['pod-security.kubernetes.io/enforce'] ?? 'privileged') !== 'privileged',
+    storageQuota: Math.min(...sizes.map((size) => quantityToNumber(parseQuantity(size)))),
   };
 }
 

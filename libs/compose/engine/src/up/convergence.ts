@@ -4,6 +4,7 @@ import { objectId, type ServicePlan } from '#compose';
 import { addressKeyAnnotation, restartAnnotation } from '#pods';
 import { isStopped, keepOldestPods, listPods, startWorkload } from '../control/workload-control';
 import { type Change, isCurrent, type LiveObject, type ProjectObjects } from '../state/project-objects';
+import { formatAnnotation } from '../state/revisions';
 import { type LiveWorkload, revisionAnnotation } from '../state/service-state';
 
 /** On a workload: the IDs that its images had on this machine at the last `up`. */
@@ -97,6 +98,7 @@ export class Convergence {
   private annotate(service: ServicePlan, ofPods?: Readonly<Record<string, string>>): ServicePlan['workload'] {
     const workload = structuredClone(service.workload);
     workload.metadata.annotations = { ...workload.metadata.annotations, [imagesAnnotation]: this.imagesOf(service) };
+    workload.metadata.annotations[formatAnnotation] = '2';
     Object.assign(workload.spec?.template.metadata?.annotations ?? {}, ofPods);
     return workload;
   }

@@ -22,6 +22,17 @@ export interface UpOptions {
   readonly exitCodeFrom?: string;
 }
 
+export interface UpRequest extends UpOptions {
+  /** The services that the user has named. Empty: all. */
+  readonly named: readonly string[];
+  /** For `run`: a service that gets its image, volumes and dependencies, but whose replicas stay as they are. */
+  readonly oneOff?: string;
+}
+
+export function isRecreated(service: string, { forceRecreate, renewAnonVolumes, named }: UpRequest): boolean {
+  return (forceRecreate === true || renewAnonVolumes === true) && (named.length === 0 || named.includes(service));
+}
+
 /** @throws UserError if a flag names a service that is not started */
 export function checkFlags(project: Project, named: readonly string[], { scale, exitCodeFrom, deps }: UpOptions): void {
   const started = deps === false && named.length > 0 ? named : project.selected;
@@ -56,9 +67,9 @@ export function withoutDependencies(plan: Plan, named: readonly string[]): Plan 
   return { ...plan, services, objects };
 }
 
-/** For `run`, which must not change how the replicas of its service are reached. */
+/** For `run`, which must not change how the replicas of its service are reached. Its pod gets Secrets of its own. */
 export function withoutNetworkObjects(plan: Plan, service: string): Plan {
   const isKept = (one: Plan['objects'][number]) =>
-    serviceOf(one) !== labelValue(service) || !['Service', 'NetworkPolicy'].includes(one.kind);
+    serviceOf(one) !== labelValue(service) || !['Service', 'NetworkPolicy', 'Secret'].includes(one.kind);
   return { ...plan, objects: plan.objects.filter(isKept) };
 }

@@ -1,33 +1,38 @@
-import { type Deployment, type Ingress } from '#api';
-import { convertProject, objectId, type Plan, type Project, type Target, throwAll, type Warn } from '#compose';
-import { UserError } from '#machinery';
+import { type Deployment, type Ingress, resources, type Service } from '#api';
+import { objectId, type Plan, type Project, type Warn } from '#compose';
+import { pollUntil, UserError } from '#machinery';
 import {
   formatServices,
   isDeclared,
   removeWithAnonymousVolumes,
   type Scope,
   selectRemovable,
+  uses,
 } from '../control/removal';
 import { ServiceStarter, type StartOptions } from '../control/start-services';
-import { ensureNamespace } from '../state/namespace';
+import { findNodePaths, recordNodePaths } from '../state/node-paths';
 import { Observer } from '../state/observer';
-import { isWorkload, type LiveObject, type ProjectObjects, shownName, volumesByClaim } from '../state/project-objects';
+import {
+  isWorkload,
+  type LiveObject,
+  type ProjectObjects,
+  serviceOf,
+  shownName,
+  volumesByClaim,
+} from '../state/project-objects';
 import { listReplicas, type Replica } from '../state/replica-list';
-import { imageIdsOf, withRevisions } from '../state/revisions';
+import { imageIdsOf } from '../state/revisions';
 import { type Session } from '../state/session';
-import { checkFreePorts, describeTarget } from '../state/target';
+import { describeLimits, describeTarget } from '../state/target';
 import { buildImages } from './build-images';
 import { Convergence, memberNames } from './convergence';
 import { VolumeCopier } from './copy-volumes';
 import { findImageVolumes, type ImageVolumes } from './image-volumes';
-import { type UpOptions, withFlags, withoutDependencies, withoutNetworkObjects } from './up-flags';
+import { Planner } from './planner';
+import { saltOf } from './private-values';
+import { isRecreated, type UpRequest, withFlags } from './up-flags';
 
-export interface UpRequest extends UpOptions {
-  /** The services that the user has named. Empty: all. */
-  readonly named: readonly string[];
-  /** For `run`: a service that gets its image, volumes and dependencies, but whose replicas stay as they are. */
-  readonly oneOff?: string;
-}
+const ADDRESS_WAIT = { timeoutMs: 5000, intervalMs: 200 };
 
 export interface UpSummary {
   readonly project: string;
@@ -40,6 +45,7 @@ export interface UpSummary {
 export async function up(session: Session, project: Project, request: UpRequest): Promise<UpSummary> {
   const { plan, observer, removeUnused } = await startProject(session, project, request);
   await removeUnused();
+  await checkLoadBalancers(session, plan, observer);
   const replicas = await listReplicas(session);
   observer.endWaiting();
   const ingresses = plan.objects.filter(({ kind }) => kind === 'Ingress') as Ingress[];
@@ -51,18 +57,23 @@ export async function up(session: Session, project: Project, request: UpRequest)
 export async function startProject(session: Session, given: Project, request: UpRequest) {
   const { cluster, objects } = session;
   const { warn } = session.reporter;
-  const { named, oneOff } = request;
+  const { oneOff } = request;
   const project = withFlags(given, request, cluster.local !== undefined);
-  const existing = await objects.owned();
-  const target = { ...(await describeTarget(cluster, objects.namespace)), claims: volumesByClaim(existing) };
-  const convert = (fromImages?: Partial<Target>): Plan => {
-    const converted = convertProject({ project, warn, target: { ...target, ...fromImages } });
-    const whole = oneOff === undefined ? converted : withoutNetworkObjects(converted, oneOff);
-    return request.deps === false && named.length > 0 ? withoutDependencies(whole, named) : whole;
+  const [existing, machine, limits] = await Promise.all([
+    objects.owned(),
+    describeTarget(cluster, objects.namespace),
+    describeLimits(objects),
+  ]);
+  const { paths: nodePaths } = await findNodePaths(objects, existing);
+  const target = { ...machine, ...limits, nodePaths, claims: volumesByClaim(existing) };
+  const findGone = (plan: Plan): LiveObject[] => {
+    const started = { ...project, selected: plan.services.flatMap(memberNames) };
+    const scope = { objects, project: started, removesOrphans: request.removeOrphans === true };
+    return oneOff === undefined ? goneObjects(scope, plan, existing, warn) : [];
   };
-  let plan = convert();
-  await checkPlan(plan, objects, target);
-  const imageIds = await build(session, plan, existing, request);
+  const planner = new Planner({ project, target, warn, objects, existing, request, quotas: limits.quotas, findGone });
+  const draft = await planner.plan(new Map(existing.flatMap(imageIdsOf)));
+  const imageIds = await build(session, draft, existing, request);
 
   const observer = new Observer(session, request.waitTimeout * 1000);
   const copier = new VolumeCopier(objects, observer, warn);
@@ -71,14 +82,20 @@ export async function startProject(session: Session, given: Project, request: Up
     warn(undefined, "on this cluster, an image's VOLUME keeps its data only if it is listed under volumes");
   const volumes =
     images &&
-    (await findImageVolumes(withGuests(plan.services), images, { project, objects, copier, warn, pull: request.pull }));
-  if (volumes !== undefined) {
-    if (oneOff !== undefined) for (const paths of [volumes.claimed, volumes.inContainer]) paths.delete(oneOff);
-    plan = convert({ imageVolumes: volumes.claimed, imageHealthChecks: volumes.healthChecks });
-    if (volumes.claimed.size > 0 || [...volumes.healthChecks.values()].some(Boolean))
-      await checkPlan(plan, objects, target);
-  }
-  const services = withRevisions(plan.services, imageIds);
+    (await findImageVolumes(withGuests(draft.services), images, {
+      project,
+      objects,
+      copier,
+      warn,
+      pull: request.pull,
+    }));
+  if (oneOff !== undefined) for (const paths of [volumes?.claimed, volumes?.inContainer]) paths?.delete(oneOff);
+  const plan = await planner.plan(imageIds, {
+    imageVolumes: volumes?.claimed,
+    imageHealthChecks: volumes?.healthChecks,
+  });
+  planner.reportVisibleValues(plan);
+  const { services } = plan;
   const isForced = (name: string): boolean => isRecreated(name, request);
   const convergence = new Convergence(objects, { services, existing, imageIds: volumes?.imageIds, isForced });
   if (volumes !== undefined) protectContainerData(services, volumes, convergence, request, warn);
@@ -92,23 +109,18 @@ export async function startProject(session: Session, given: Project, request: Up
       `an older version has started ${unstable}, whose addresses change with each new container; run up --force-recreate once, or restart clients such as nginx`,
     );
   const selected = services.flatMap(memberNames);
+  await recordNodePaths(session, existing);
   if (request.renewAnonVolumes === true) await removeWithAnonymousVolumes(objects, existing, selected.filter(isForced));
 
   const remove = async (gone: readonly LiveObject[]): Promise<void> => {
     await objects.remove(gone);
     for (const object of gone) observer.say(`Removed ${shownName(object)}`);
   };
-  const gone =
-    oneOff !== undefined
-      ? []
-      : goneObjects(
-          { objects, project: { ...project, selected }, removesOrphans: request.removeOrphans === true },
-          plan,
-          existing,
-          warn,
-        );
+  const gone = await withoutRevisionData(objects, plan, findGone(plan));
   // Workloads go first, because they hold ports. Policies go last, so that no pod is unprotected.
   await remove(gone.filter(isWorkload));
+  // Old Secrets also go now, so that failed updates do not collect them.
+  await objects.delete(gone.filter(saltOf));
   for (const object of plan.objects) await objects.apply(object);
   await copier.copyAll(withGuests(services));
   const startable = services.map((service) => ({
@@ -116,7 +128,8 @@ export async function startProject(session: Session, given: Project, request: Up
     start: service.name === oneOff ? undefined : () => convergence.apply(service),
   }));
   await new ServiceStarter(startable, objects, observer, { warn, goal: goalOf(request) }).run();
-  return { plan, services, observer, removeUnused: () => remove(gone.filter((object) => !isWorkload(object))) };
+  const unused = gone.filter((object) => !isWorkload(object) && !saltOf(object));
+  return { plan, services, observer, removeUnused: () => remove(unused) };
 }
 
 function goalOf({ abortOnContainerExit, wait, detach, oneOff }: UpRequest): StartOptions['goal'] {
@@ -124,15 +137,36 @@ function goalOf({ abortOnContainerExit, wait, detach, oneOff }: UpRequest): Star
   return wait === true || detach !== true ? 'healthy' : 'running';
 }
 
-/** Finds what would fail, before anything that runs is changed. */
-async function checkPlan(plan: Plan, objects: ProjectObjects, { local, isSimulated }: Target): Promise<void> {
-  const manifests = [...plan.objects, ...plan.services.map(({ workload }) => workload)];
-  if (local !== undefined && isSimulated !== true) await checkFreePorts(objects, manifests);
-  await ensureNamespace(objects, plan.namespace);
-  const found = await Promise.all(plan.externals.map(({ kind, name }) => objects.find(kind, name)));
-  throwAll(plan.externals.filter((_, index) => found[index] === undefined).map(({ error }) => error));
-  for (const result of await Promise.allSettled(manifests.map((manifest) => objects.check(manifest))))
-    if (result.status === 'rejected') throw result.reason;
+/** Leaves out the variables and copied files that a pod still has, or that `rollout undo` would need. */
+async function withoutRevisionData(objects: ProjectObjects, plan: Plan, gone: LiveObject[]): Promise<LiveObject[]> {
+  const staying = plan.services.map(({ workload }) => serviceOf(workload));
+  const data = gone.filter((one) => ['Secret', 'ConfigMap'].includes(one.kind) && staying.includes(serviceOf(one)));
+  if (data.length === 0) return gone;
+  const users = [
+    ...(await objects.list(resources.pods)),
+    ...(await objects.list(resources.replicaSets)),
+    ...(await objects.list(resources.controllerRevisions)).map((revision) => revision.data),
+    ...(await objects.owned()).filter(isWorkload),
+  ] as LiveObject[];
+  return gone.filter((one) => !data.includes(one) || !users.some((user) => uses(user, one)));
+}
+
+/** An event may be about the ports that the Service had before, so the address gets a moment to appear. */
+async function checkLoadBalancers({ objects, reporter }: Session, plan: Plan, observer: Observer): Promise<void> {
+  for (const planned of (plan.objects as Service[]).filter(({ spec }) => spec?.type === 'LoadBalancer')) {
+    const key = { namespace: objects.namespace, name: planned.metadata?.name ?? '' };
+    const read = () => objects.client.get(resources.services, key);
+    if (await pollUntil(objects.clock, ADDRESS_WAIT, async () => (await read()).status?.loadBalancer?.ingress?.[0]))
+      continue;
+    const [{ metadata }, { warnings }] = await Promise.all([read(), observer.observe()]);
+    const event = warnings.findLast(
+      (one) => one.involvedObject.uid === metadata?.uid && one.reason === 'SyncLoadBalancerFailed',
+    );
+    const problem = `the ports of ${serviceOf(planned)} are not published`;
+    observer.endWaiting();
+    if (event) throw new UserError(`${problem}: ${reporter.escape(event.message ?? '')}; choose other ports`);
+    reporter.warn(undefined, `${problem} yet, because service/${key.name} has no address`);
+  }
 }
 
 function withGuests(services: Plan['services']) {
@@ -161,10 +195,6 @@ async function build(
     reporter,
   });
   return new Map([...running, ...built]);
-}
-
-function isRecreated(service: string, { forceRecreate, renewAnonVolumes, named }: UpRequest): boolean {
-  return (forceRecreate === true || renewAnonVolumes === true) && (named.length === 0 || named.includes(service));
 }
 
 /** Older versions gave a `VOLUME` no claim. Files of a running database cannot be copied safely, so its container must stay. */

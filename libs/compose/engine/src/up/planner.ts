@@ -1,0 +1,116 @@
+import { type ResourceQuota, resources } from '#api';
+import {
+  convertProject,
+  isDeployed,
+  type Manifest,
+  objectId,
+  type Plan,
+  type ProjectContext,
+  type Target,
+  throwAll,
+} from '#compose';
+import { type DeepReadonly, jsonEquals, UserError } from '#machinery';
+import { ensureNamespace } from '../state/namespace';
+import { isClaim, isCurrent, isWorkload, type LiveObject, type ProjectObjects } from '../state/project-objects';
+import { withRevisions } from '../state/revisions';
+import { selectPods } from '../state/service-state';
+import { checkFreePorts } from '../state/target';
+import { checkQuota, dryRunPods } from './admission';
+import { Convergence } from './convergence';
+import { reportVisiblePasswords, saltOf, withPrivateValues } from './private-values';
+import { isRecreated, type UpRequest, withoutDependencies, withoutNetworkObjects } from './up-flags';
+
+interface PlanRequest extends ProjectContext {
+  readonly objects: ProjectObjects;
+  readonly existing: readonly LiveObject[];
+  readonly quotas: readonly DeepReadonly<ResourceQuota>[];
+  readonly request: UpRequest;
+  readonly findGone: (plan: Plan) => LiveObject[];
+}
+
+/** Plans an `up`, and finds what would fail before anything that runs is changed. `up` plans again when it knows the images. */
+export class Planner {
+  private checked: Manifest[] = [];
+
+  constructor(private readonly given: PlanRequest) {}
+
+  async plan(imageIds: ReadonlyMap<string, string>, fromImages?: Partial<Target>): Promise<Plan> {
+    const { project, target, warn, request } = this.given;
+    const { oneOff, named } = request;
+    if (target.forbidsHost && project.services[oneOff ?? '']?.ports?.length)
+      throw new UserError(
+        'run cannot publish ports, because the namespace forbids host ports; use kubectl port-forward',
+      );
+    let plan = convertProject({ project, warn, target: { ...target, ...fromImages } });
+    if (isDeployed(target)) plan = this.withSecrets(plan, imageIds);
+    if (oneOff !== undefined) plan = withoutNetworkObjects(plan, oneOff);
+    if (request.deps === false && named.length > 0) plan = withoutDependencies(plan, named);
+    plan = { ...plan, services: withRevisions(plan.services, imageIds) };
+    await this.check(plan);
+    return plan;
+  }
+
+  reportVisibleValues({ services }: Plan): void {
+    const { project, target, warn } = this.given;
+    if (!isDeployed(target)) return;
+    reportVisiblePasswords(project, this.checked, warn);
+    const problem = 'an older version has started it, so viewers can read its variables and copied files';
+    for (const one of services)
+      if (!one.objects.some(saltOf) && withPrivateValues(one, []) !== one)
+        warn(undefined, `services.${one.name}: ${problem}; down and up move them to Secrets`);
+  }
+
+  /** A service that an older version has started keeps its containers until it changes, because they may have data. */
+  private withSecrets(plan: Plan, imageIds: ReadonlyMap<string, string>): Plan {
+    const { existing, request } = this.given;
+    const replaced = this.selectReplaced(withRevisions(plan.services, imageIds)).map(({ name }) => name);
+    const services = plan.services.map((service) => {
+      if (service.name === request.oneOff) return withPrivateValues(service, []);
+      return replaced.includes(service.name) ? withPrivateValues(service, [...existing, ...this.checked]) : service;
+    });
+    const needed = services.flatMap(({ objects }) => objects);
+    const kept = plan.objects.filter((one) => one.kind !== 'ConfigMap' || needed.map(objectId).includes(objectId(one)));
+    return { ...plan, services, objects: [...kept, ...needed.filter(saltOf)] };
+  }
+
+  private selectReplaced(services: Plan['services']): Plan['services'] {
+    const { objects, existing, request } = this.given;
+    const isForced = (name: string): boolean => isRecreated(name, request);
+    const convergence = new Convergence(objects, { services, existing, isForced });
+    return services.filter((service) => convergence.replaces(service));
+  }
+
+  private async check(plan: Plan): Promise<void> {
+    const { objects, target } = this.given;
+    const manifests = [...plan.objects, ...plan.services.map(({ workload }) => workload)];
+    if (jsonEquals(manifests, this.checked)) return;
+    if (target.local !== undefined && target.isSimulated !== true) await checkFreePorts(objects, manifests);
+    await ensureNamespace(objects, plan.namespace);
+    const found = await Promise.all(plan.externals.map(({ kind, name }) => objects.find(kind, name)));
+    throwAll(plan.externals.filter((_, index) => found[index] === undefined).map(({ error }) => error));
+    if (isDeployed(target)) await this.checkAdmission(plan, manifests);
+    for (const result of await Promise.allSettled(manifests.map((manifest) => objects.check(manifest))))
+      if (result.status === 'rejected') throw result.reason;
+    this.checked = manifests;
+  }
+
+  private async checkAdmission(plan: Plan, manifests: readonly Manifest[]): Promise<void> {
+    const { objects, existing, quotas, findGone } = this.given;
+    const liveOf = (manifest: Manifest) => existing.filter((one) => objectId(one) === objectId(manifest));
+    const replaced = new Set<Manifest>(this.selectReplaced(plan.services).map(({ workload }) => workload));
+    const isKept = (one: Manifest): boolean => liveOf(one).some((live) => isClaim(live) || isCurrent(live, one));
+    const changed = manifests.filter((one) => replaced.has(one) || !isKept(one));
+    const workloads = changed.filter(isWorkload);
+    const pods = await Promise.all(workloads.map((workload) => dryRunPods(objects, workload)));
+    if (changed.length === 0 || quotas.length === 0) return;
+    // A Job may have ended before the next service starts, so each Job only has to fit by itself.
+    const ofJobs = pods.filter((_, index) => workloads[index]?.kind === 'Job');
+    const lasting = [...changed, ...pods.filter((some) => !ofJobs.includes(some)).flat()];
+    const ending = [...changed.flatMap(liveOf), ...findGone(plan).filter(isWorkload)];
+    const running = await objects.list(resources.pods);
+    const endingPods = ending.filter(isWorkload).flatMap((workload) => selectPods(workload, running));
+    const freed = [...ending, ...endingPods.map((pod) => ({ ...pod, kind: 'Pod' }))];
+    for (const quota of quotas)
+      for (const added of [lasting, ...ofJobs]) checkQuota(quota, added, freed, objects.clock.now());
+  }
+}

@@ -1,0 +1,85 @@
+// Keeps variables and copied files from users who may read workloads and ConfigMaps, but no Secrets.
+import { randomUUID } from 'node:crypto';
+import { type ConfigMap, type Secret } from '#api';
+import {
+  digestOf,
+  labelValue,
+  type Manifest,
+  type Project,
+  projectLabel,
+  serviceLabel,
+  type ServicePlan,
+  type Warn,
+} from '#compose';
+import { isConfigMapKey } from '#machinery';
+import { type LiveObject, serviceOf } from '../state/project-objects';
+
+/** On a Secret: a random text that is part of each visible digest, so that nobody can test guessed passwords against one. */
+const saltAnnotation = 'compose.nestor.dev/salt';
+/** Shorter values appear in any manifest by chance. */
+const SHORTEST_PASSWORD = 6;
+
+/** Defined only for the Secrets of `withPrivateValues`. */
+export function saltOf({ metadata }: LiveObject): string | undefined {
+  return metadata?.annotations?.[saltAnnotation];
+}
+
+/** Moves the values to Secrets that are named after their content. So a change replaces the pods, and `rollout undo` restores it. */
+export function withPrivateValues(service: ServicePlan, existing: readonly LiveObject[]): ServicePlan {
+  const workload = structuredClone(service.workload);
+  const { name, namespace, labels: { [projectLabel]: project = '' } = {} } = workload.metadata;
+  const { spec, metadata: { annotations = {} } = {} } = workload.spec?.template ?? {};
+  const labels = { [projectLabel]: project, [serviceLabel]: labelValue(service.name) };
+  const salt =
+    existing.map((one) => serviceOf(one) === labels[serviceLabel] && saltOf(one)).find(Boolean) || randomUUID();
+  const secrets: (Manifest & Secret)[] = [];
+  const addSecret = (prefix: string, texts: [string, string][], binary?: Record<string, string>): string => {
+    const data = { ...binary };
+    for (const [key, text] of texts) data[key] = Buffer.from(text).toString('base64');
+    const metadata = { name: `${prefix}-${digestOf([salt, data], 10)}`, namespace, labels };
+    secrets.push({
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { ...metadata, annotations: { [saltAnnotation]: salt } },
+      data,
+    });
+    return metadata.name;
+  };
+  // Declared configs belong to no service.
+  const copies: ConfigMap[] = service.objects.filter((one) => one.kind === 'ConfigMap' && serviceOf(one));
+  for (const volume of spec?.volumes ?? []) {
+    const { name: source = '', items } = volume.configMap ?? {};
+    const copy = copies.find(({ metadata }) => metadata?.name === source);
+    if (copy === undefined) continue;
+    volume.secret = { secretName: addSecret(source, Object.entries(copy.data ?? {}), copy.binaryData), items };
+    delete volume.configMap;
+  }
+  const keyOf = (variable: string): string => (isConfigMapKey(variable).length === 0 ? variable : digestOf(variable));
+  for (const container of [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]) {
+    if (container.env === undefined) continue;
+    // Kubernetes does not expand the values of a Secret, so they lose their escapes.
+    const texts = container.env.map((one): [string, string] => [
+      keyOf(one.name),
+      one.value?.replaceAll('$$', '$') ?? '',
+    ]);
+    const secret = addSecret(`${container.name}-env`, texts);
+    container.env = container.env.map((one) => ({
+      name: one.name,
+      valueFrom: { secretKeyRef: { name: secret, key: keyOf(one.name) } },
+    }));
+  }
+  if (secrets.length === 0 && service.objects.some(({ kind }) => kind === 'Secret')) addSecret(`${name}-salt`, []);
+  if (secrets.length === 0) return service;
+  for (const key of ['compose.nestor.dev/files', 'compose.nestor.dev/member-digest'])
+    if (key in annotations) annotations[key] = digestOf([salt, annotations[key]]);
+  return { ...service, workload, objects: [...service.objects.filter((one) => !copies.includes(one)), ...secrets] };
+}
+
+/** Commands, health checks, labels and configs cannot refer to a Secret. */
+export function reportVisiblePasswords({ variables }: Project, manifests: readonly Manifest[], warn: Warn): void {
+  const visible = JSON.stringify(manifests.filter(({ kind }) => kind !== 'Secret'));
+  const advice = 'use it only under environment or secrets, and let a shell in the container expand it';
+  for (const [name, value = ''] of variables)
+    if (/PASS|SECRET|TOKEN|KEY/i.test(name) && value.length >= SHORTEST_PASSWORD && visible.includes(value))
+      warn(undefined, `the variable ${name} has a value that viewers of the namespace can read; ${advice}`);
+}
