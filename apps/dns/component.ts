@@ -13,7 +13,7 @@ export const component: Component<typeof settings> = {
       name: 'nestor:dns',
       user: users.dns,
       rules: [
-        rule('list watch', 'core', 'namespaces services'),
+        rule('list watch', 'core', 'namespaces nodes services'),
         rule('list watch', 'discovery.k8s.io', 'endpointslices'),
       ],
     },

@@ -10,7 +10,7 @@ export { recoverCluster } from './src/lifecycle/recover/apply';
 export { removeFromCluster } from './src/lifecycle/remove/apply';
 export { repairServer } from './src/lifecycle/repair/apply';
 export { restoreServer } from './src/lifecycle/restore/apply';
-export { firewallRules } from './src/lifecycle/setup/firewall';
+export { firewallRules } from './src/firewall/rules';
 export { initServer } from './src/lifecycle/setup/init';
 export { joinServer } from './src/lifecycle/setup/join';
 export { joinCommand } from './src/lifecycle/setup/join-command';

@@ -6,6 +6,7 @@ export { createOverlay } from './src/overlay/overlay';
 export { createOverlayHost, type OverlayHost, removeOverlay } from './src/overlay/overlay-host';
 export { podNetworkOptions } from './src/overlay/pod-network';
 export { type HostFiles, hostFiles } from './src/host/host-files';
+export { StampedTables } from './src/host/stamped-tables';
 export { tryConnect } from './src/host/try-connect';
 export { UnreachablePeers } from './src/host/unreachable-peers';
 export type { AnnouncedAddresses } from './src/service-proxy/announced-addresses/announced-addresses';
@@ -17,3 +18,5 @@ export {
   removeServiceRules,
 } from './src/service-proxy/host-network';
 export { createServiceProxy, type ServiceProxy } from './src/service-proxy/service-proxy';
+export { readListeningSockets } from './src/host/listening-sockets';
+export { MachinePorts } from './src/service-proxy/machine-ports';

@@ -74,7 +74,7 @@ export {
 } from './src/service-rules';
 export { ServiceTable } from './src/service-table';
 export { renderUdpFrontends, udpFrontends } from './src/udp-frontends';
-export { renderFirewall } from './src/firewall';
+export { firewallTable, renderFirewall } from './src/firewall';
 export { type TunnelGuard, tunnelMarks } from './src/tunnel-guard';
 export {
   computeWireGuard,
@@ -85,3 +85,4 @@ export {
   type WireGuardPlan,
 } from './src/wireguard';
 export { ingressService, isIngressSlice } from './src/ingress-ports';
+export { listNodeIps, type MachineGuard, type MachineSocket } from './src/machine-guard';

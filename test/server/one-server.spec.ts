@@ -56,10 +56,13 @@ describeWith(
     it('creates one server, whose internal ports the laptop cannot reach', async () => {
       const [init] = documentedSteps(page, 'Create the cluster');
       await run({ ...init!, script: `${init!.script.trim()} ${pebble.flags}` });
-      // The section's second block writes to /etc, which the simulated machines share with this one.
-      await follow('Close the other ports');
       await lab.waitUntilHealthy('host1');
       await expectClosedPort('10.0.0.11');
+    });
+
+    it('reports a firewall that has been removed', async () => {
+      const status = await lab.sh('host1', 'nft delete table inet nestor-firewall; nestor status || true');
+      expect(status).toMatch(/firewall.* (is|was) gone/);
     });
 
     it('accepts acmeEmail alone, since the ingress is on', async () => {
@@ -75,12 +78,15 @@ describeWith(
       expect(await onLaptop('curl -sI https://shop.example.com')).toMatch(/^strict-transport-security: max-age/im);
     });
 
+    it('has loaded the firewall again meanwhile', async () => {
+      await lab.waitUntilHealthy('host1');
+      await expectClosedPort('10.0.0.11');
+    });
+
     it('adds two servers, which serve the application with the same certificate', async () => {
       const [token = ''] = /nestor1:\S+/.exec(await follow('Add two more servers')) ?? [];
       const joins = documentedSteps(page, 'Add two more servers').slice(1);
       await Promise.all(joins.map(({ host, script }) => run({ host, script: script.replace('<token>', token) })));
-      const [firewall] = documentedSteps(page, 'Close the other ports');
-      await Promise.all(joins.map(({ host }) => run({ ...firewall!, host })));
       await expectClosedPort('10.0.0.12');
       pebble.setNames({ 'shop.example.com': addresses, 'www.example.com': addresses });
       expect(await eventually(visitAll)).toBe('<h1>The shop is open</h1>\n'.repeat(3));

@@ -20,6 +20,7 @@ const samples: Readonly<Record<Setting['kind'], string>> = {
   addresses: '127.0.0.1:17',
   ip: '192.0.2.17',
   cidr: '192.0.2.0/24',
+  networks: '192.0.2.0/24',
   cidrs: '192.0.2.0/24',
   range: '17-71',
   duration: '17s',

@@ -5,6 +5,8 @@ import { type UpstreamAddress } from './upstream';
 export interface DnsConfig {
   /** Where to listen, on UDP and TCP. Port 0 picks a free one. */
   readonly listen: readonly UpstreamAddress[];
+  /** Only these CIDRs and the nodes get responses. Default: everybody. */
+  readonly clients?: readonly string[];
   /** Default `cluster.local`. */
   readonly zone?: string;
   /** TTL of the zone's records in seconds. Default 5, as in CoreDNS. */

@@ -21,6 +21,7 @@ export function dnsConfig(values: DnsSettings): DnsConfig {
   const toEndpoint = ({ host, port }: Address) => ({ address: host, port });
   return {
     listen: values.LISTEN_ADDRESS.map(toEndpoint),
+    clients: values.DNS_CLIENTS,
     zone: values.CLUSTER_DOMAIN,
     hostAddress: values.DNS_HOST_ADDRESS,
     ttl: values.DNS_TTL,

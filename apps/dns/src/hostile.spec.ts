@@ -5,7 +5,7 @@ import * as dnsPacket from 'dns-packet';
 import fc from 'fast-check';
 import { type EndpointSlice } from '#api';
 import { Registry, silentLogger } from '#telemetry';
-import { FakeCluster, service, settle } from '#testing';
+import { FakeCluster, node, service, settle } from '#testing';
 import { createDns, type DnsConfig } from '../index';
 import { FrameReader, frame } from './tcp-frames';
 
@@ -21,6 +21,7 @@ afterEach(async () => {
 const cluster = new FakeCluster().add(
   { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } },
   service('web'),
+  node('member').address('127.0.0.3'),
   service('many').with((many) => Object.assign(many.spec!, { clusterIP: 'None', clusterIPs: ['None'] })),
   {
     apiVersion: 'discovery.k8s.io/v1',
@@ -34,9 +35,9 @@ const cluster = new FakeCluster().add(
 const { clock } = cluster;
 const WEB = 'web.default.svc.cluster.local';
 
-async function start(upstreams: DnsConfig['upstreams'] = []): Promise<number> {
+async function start(upstreams: DnsConfig['upstreams'] = [], clients?: string[]): Promise<number> {
   const dns = await createDns(
-    { listen: [{ address: '0.0.0.0', port: 0 }], upstreams },
+    { listen: [{ address: '0.0.0.0', port: 0 }], upstreams, clients },
     { informers: cluster.informers, clock, random: () => 0.5, logger: silentLogger(), metrics: new Registry() },
   );
   cleanups.push(() => dns.stop());
@@ -380,4 +381,15 @@ describe('upstream servers', () => {
     expect(answers[0]).toMatchObject({ rcode: 'SERVFAIL', questions: [{ name: 'wWw.example' }] });
     expect(turns).toBe(1);
   });
+});
+
+test('only the given networks and the nodes get responses, over UDP and TCP', async () => {
+  const port = await start([], ['127.0.0.2/32']);
+  const [udp, tcp] = [await client(port, '127.0.0.4'), await connect(port, '127.0.0.4')];
+  udp.send(question(WEB));
+  tcp.socket.write(frame(question(WEB)));
+  await until(() => tcp.socket.readableEnded || tcp.socket.destroyed);
+  for (const source of ['127.0.0.2', '127.0.0.3'])
+    expect((await ask(port, question(WEB), source)).answers).toHaveLength(1);
+  expect([udp.answers, tcp.answers]).toEqual([[], []]);
 });

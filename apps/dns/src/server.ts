@@ -2,7 +2,10 @@ import dgram from 'node:dgram';
 import { once } from 'node:events';
 import net from 'node:net';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
+import { type Node, resources } from '#api';
+import { type Informer } from '#controller';
 import { type Timer } from '#machinery';
+import { isInCidr, listNodeIps } from '#network';
 import { CONFIG, DEPENDENCIES, type DnsConfig, type DnsDependencies, ZONE } from './config';
 import { ConnectionTable } from './connection-table';
 import { type DnsResponse } from './handler';
@@ -18,6 +21,7 @@ const MAX_CONNECTIONS = 256;
 /** RFC 7766, 6.2.3 recommends a few seconds. Also the limit for receiving a complete message and for sending a response. */
 const CONNECTION_IDLE_MS = 10_000;
 const MAX_TCP_RESPONSE = 65_535;
+const BY_NODE_IP = 'dns/node-ip';
 
 /**
  * Serves queries over UDP and TCP. One client cannot delay the responses of others: queries for the zone are served immediately, and handlers limit how
@@ -28,6 +32,7 @@ export class DnsServer implements OnApplicationBootstrap, OnApplicationShutdown 
   private readonly udp: dgram.Socket[] = [];
   private readonly tcp: net.Server[] = [];
   private readonly connections = new ConnectionTable<net.Socket>(MAX_CONNECTIONS);
+  private readonly nodes: Informer<Node> | undefined;
 
   constructor(
     @Inject(CONFIG) private readonly config: DnsConfig,
@@ -35,7 +40,10 @@ export class DnsServer implements OnApplicationBootstrap, OnApplicationShutdown 
     @Inject(DEPENDENCIES) private readonly dependencies: DnsDependencies,
     private readonly resolver: Resolver,
     private readonly metrics: DnsMetrics,
-  ) {}
+  ) {
+    this.nodes = config.clients && dependencies.informers.informer(resources.nodes);
+    this.nodes?.addIndex(BY_NODE_IP, (node) => listNodeIps([node]));
+  }
 
   /** Rejects if an address is in use, and then listens nowhere. */
   async onApplicationBootstrap(): Promise<void> {
@@ -81,9 +89,15 @@ export class DnsServer implements OnApplicationBootstrap, OnApplicationShutdown 
     return bound;
   }
 
+  /** Others do not even get a refusal, which a forged source address would direct at a third party. */
+  private isClient(address: string): boolean {
+    const isListed = this.config.clients?.some((cidr) => isInCidr(address, cidr)) ?? true;
+    return isListed || Boolean(this.nodes?.lister.byIndex(BY_NODE_IP, address).length);
+  }
+
   private async datagram(socket: dgram.Socket, message: Buffer, from: dgram.RemoteInfo, family: 4 | 6): Promise<void> {
     // Source port 0 means that no reply is expected (RFC 768).
-    if (from.port === 0) return;
+    if (from.port === 0 || !this.isClient(from.address)) return;
     const response = await this.respond(message, 'udp', family, from.address);
     if (response === undefined || !this.udp.includes(socket)) return;
     socket.send(response, from.port, from.address, (error) => {
@@ -95,6 +109,7 @@ export class DnsServer implements OnApplicationBootstrap, OnApplicationShutdown 
     const { clock, logger } = this.dependencies;
     const family = socket.remoteFamily === 'IPv6' ? 6 : 4;
     const source = socket.remoteAddress ?? '';
+    if (!this.isClient(source)) return void socket.destroy();
     this.connections.add(socket, source)?.destroy();
     // Not `socket.setTimeout`, which every received byte would restart.
     let timer: Timer | undefined;

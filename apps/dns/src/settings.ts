@@ -31,6 +31,7 @@ export const settings = {
       absent: "listen address, or the machine's first address",
       help: 'address on which pods reach this server',
     },
+    DNS_CLIENTS: { kind: 'networks', optional: true, absent: 'all', help: 'sources besides nodes that get responses' },
     REPLICA: extensionServerSettings.REPLICA,
   }),
 } as const satisfies SettingsTable;

@@ -167,6 +167,8 @@ export interface GatewayConfig {
   };
   /** Under `nestor server`: SERVERS_FILE, and the URL of this server's supervisor. */
   readonly supervisors?: { readonly file: string; readonly own: string };
+  /** Under `nestor server`: what Services must leave to the machines. */
+  readonly machine?: Readonly<{ reservedPorts: readonly string[]; virtualAddress?: string; balancesOnNodes: boolean }>;
   /** Features that are on although upstream has them off by default. */
   readonly featureGates?: ReadonlySet<FeatureGate>;
   /** Admission plugins that are on although upstream has them off by default. */

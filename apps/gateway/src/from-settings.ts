@@ -89,6 +89,7 @@ export function gatewayConfig(
   const { SERVICE_ACCOUNT_ISSUER: issuer, SERVICE_ACCOUNT_OTHER_ISSUERS: otherIssuers = [] } = settings;
   const accountSeed = settings.NATS_ACCOUNT_SEED_FILE?.trim();
   const address = settings.ADVERTISE_ADDRESS ?? (host === ANY ? (hostAddresses()[0] ?? '127.0.0.1') : host);
+  const { RESERVED_PORTS: reservedPorts, VIRTUAL_ADDRESS: virtualAddress } = settings;
   const { SERVERS_FILE: file, SUPERVISOR_PORT: supervisorPort, UPLOADS_DIR: directory } = settings;
   if (directory !== undefined && (file === undefined || kubeletClient === undefined))
     throw new SettingsError(['UPLOADS_DIR needs SERVERS_FILE and KUBELET_CLIENT_CERT_FILE.']);
@@ -120,6 +121,7 @@ export function gatewayConfig(
       audiences: [...new Set([issuer, ...otherIssuers])],
     },
     supervisors: file && supervisorPort ? { file, own: `https://${address}:${supervisorPort}` } : undefined,
+    machine: reservedPorts && { reservedPorts, virtualAddress, balancesOnNodes: settings.BALANCES_ON_NODES },
     ...featuresOf(settings),
     groupsOf,
     roles: declaredRoles(components),

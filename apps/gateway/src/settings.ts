@@ -91,6 +91,9 @@ export const settings = {
       absent: 'no uploads',
       help: 'directory for the layers of uploaded images',
     },
+    RESERVED_PORTS: { kind: 'list', optional: true, help: 'ports of the server that no workload gets: 80/TCP' },
+    VIRTUAL_ADDRESS: { kind: 'ip', optional: true, help: 'virtual address of the servers' },
+    BALANCES_ON_NODES: { kind: 'bool', default: 'true', help: 'whether load balancers have the addresses of nodes' },
     SUPERVISOR_PORT: {
       kind: 'integer',
       optional: true,

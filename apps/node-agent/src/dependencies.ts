@@ -22,6 +22,8 @@ export interface NodeAgentDependencies
 
 /** How the service proxy and the network policies of the host learn about the pods of a node. */
 export interface NetworkHooks {
+  /** Rejects if the pod asks for a port that the machine itself uses. The agent then tries again. */
+  checkHostPorts?(pod: PodObject): Promise<void>;
   /**
    * Called before the first container of a pod gets its stop signal. Resolves when the service proxy no longer sends
    * traffic to the pod. The agent waits at most 10 s, and logs and ignores a rejection.

@@ -73,6 +73,9 @@ export const settings = {
       default: '/var/lib/nestor',
       help: "directory of the pods' files; must have the same path on the container engine's host",
     },
+    RESERVED_PORTS: { kind: 'list', optional: true, help: 'ports of the server that no workload gets: 80/TCP' },
+    VIRTUAL_ADDRESS: { kind: 'ip', optional: true, help: 'virtual address of the servers' },
+    TRUSTED_NETWORKS: { kind: 'networks', optional: true, help: 'sources besides nodes that may reach pods' },
     RUNS_ON_SERVER: {
       kind: 'bool',
       default: 'false',

@@ -10,6 +10,7 @@ import {
   createPolicyHost,
   createServiceProxy,
   hostFiles,
+  MachinePorts,
 } from '#host-network';
 import { nthAddress, overlayDeviceName, type TunnelGuard } from '#network';
 import { podAddresses } from '#pods';
@@ -94,6 +95,15 @@ export async function startNetwork(
       ? { forwardsClusterIps: true, forwarderAddresses: ['127.0.0.1', nodeAddress] }
       : {};
   const peerPort = isOfServers ? supervisorPort : undefined;
+  const machineConfig = {
+    nodeNames,
+    cidrs: [...settings.CLUSTER_CIDR, ...settings.SERVICE_CIDR],
+    reservedPorts: settings.RESERVED_PORTS ?? [],
+    virtualAddress: settings.VIRTUAL_ADDRESS,
+    runtimeBindsPorts: settings.RUNTIME === 'docker',
+    members: isOfServers ? { sources: settings.TRUSTED_NETWORKS ?? [], localIp, dnsPort: serverDnsPort } : undefined,
+  };
+  const machine = mayFilter && relay === undefined ? new MachinePorts(machineConfig, dependencies) : undefined;
   const proxy = add(
     await createServiceProxy(
       {
@@ -107,7 +117,7 @@ export async function startNetwork(
         tunnel,
         ...forwarding,
       },
-      { ...dependencies, network, nodePorts: relay && new RelayedPorts(relay) },
+      { ...dependencies, network, machine, nodePorts: relay && new RelayedPorts(relay) },
     ),
   );
   const overlay = await startOverlay();
@@ -119,6 +129,7 @@ export async function startNetwork(
     ),
   );
   return {
+    checkHostPorts: async (pod) => machine?.checkHostPorts(pod),
     beforeSigterm: (pod) => proxy.beforeSigterm(pod),
     beforeNetworkRemoval: (pod, ip) => proxy.beforeNetworkRemoval(pod, ip),
     beforeSandbox: async (pod, ip, ipv6Address) => {

@@ -3,6 +3,7 @@ import { type Logger } from '#telemetry';
 import { AlertsModule } from './alerts/alerts.module';
 import { BackupModule } from './backup/backup.module';
 import { DashboardModule } from './dashboard/dashboard.module';
+import { FirewallService } from './firewall/firewall.service';
 import { KeysModule } from './keys/keys.module';
 import { type LocalServer } from './machine/local-server';
 import { MachineModule } from './machine/machine.module';
@@ -25,6 +26,7 @@ import { VirtualAddressModule } from './virtual-address/virtual-address.module';
     AlertsModule,
   ],
   controllers: [StatusController, UpgradeController],
+  providers: [FirewallService],
 })
 export class ServerModule {
   static forRoot(local: LocalServer, logger: Logger): DynamicModule {

@@ -256,3 +256,14 @@ it('forgets a failed lookup once the program does its work', () => {
     idsOf(diagnose(snapshot([pod('web')], log('web', ['ENOTFOUND cache', ...lines]))));
   expect([idsAfter(), idsAfter('job done')]).toEqual([['host-unknown'], []]);
 });
+
+it.each([
+  ['is reported', 22, 60, ['machine-port-in-use']],
+  ['is not reported after the Service has changed', 2222, 60, []],
+  ['is not reported after the node has stopped repeating it', 22, 400, []],
+])('a conflict with a port of the machine %s', (_, port, seconds, causes) => {
+  const involvedObject = { kind: 'Service', namespace: 'shop', name: 'git' };
+  const event = { involvedObject, reason: 'MachinePortInUse', message: 'Port 22/TCP', lastTimestamp: ago(seconds) };
+  const git = object('Service', 'git', { spec: { externalIPs: ['192.0.2.1'], ports: [{ port }] } });
+  expect(idsOf(diagnose(snapshot([git, object('Event', 'conflict', event)])))).toEqual(causes);
+});

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { getOrCreate } from '#machinery';
+import { machineChains, type MachineGuard, machineHooks } from './machine-guard';
 import { inFamily } from './nft-family';
 import { type NftChain, type NftSet, type NftTable } from './nft-table';
 import { type Backend, type Decision, type RuleSet, type ServicePortRule } from './service-rules';
@@ -33,6 +34,7 @@ export interface NftOptions {
   readonly gateway?: string;
   /** Present with the overlay `wireguard`. */
   readonly tunnel?: TunnelGuard | undefined;
+  readonly machine?: MachineGuard | undefined;
 }
 
 /** Replaces characters that nft does not allow in identifiers by `_`. */
@@ -53,6 +55,7 @@ const hooks = {
   'filter-forward': 'type filter hook forward priority -10; policy accept;',
   'filter-output': 'type filter hook output priority -10; policy accept;',
   ...guardHooks,
+  ...machineHooks,
 } as const;
 
 const SERVICE_KEY = 'ip daddr . meta l4proto . th dport';
@@ -106,6 +109,8 @@ export function baseTable(options: NftOptions): TableBuilder {
   table.chain('refuse', ['meta l4proto tcp reject with tcp reset', 'reject']);
   if (options.tunnel !== undefined)
     for (const [name, rules] of Object.entries(guardChains(options.tunnel, clusterCidr))) table.chain(name, rules);
+  if (options.machine !== undefined)
+    for (const [name, rules] of Object.entries(machineChains(options.machine, options))) table.chain(name, rules);
 
   return table;
 }

@@ -11,6 +11,7 @@ import {
 import { parseBlock } from './address-block';
 import { addressOfFamily, type IpFamily } from './ip';
 import { serviceNameLabel } from './labels';
+import { type MachineSocket } from './machine-guard';
 import { type RuleSet, type ServicePortRule, transportProtocols } from './service-rules';
 
 /** Services with this label are handled by another proxy. */
@@ -27,6 +28,8 @@ export interface ServiceRulesOptions {
   readonly localZones?: ReadonlySet<string>;
   /** Whether the endpoint's pod is about to be stopped although its slice does not say so yet. */
   readonly isWithdrawn?: (endpoint: DeepReadonly<Endpoint>) => boolean;
+  /** Whether to omit this external address and port, or this node port. */
+  readonly isOffLimits?: ((socket: MachineSocket) => boolean) | undefined;
 }
 
 /** The rules of a Service, and what they were computed from. */
@@ -78,7 +81,7 @@ export function computeServiceRules(
       if (hasWithdrawn) cache.delete(service);
       else cache.set(service, known);
     }
-    for (const rule of known.rules) rules.push(...withoutClaimed(rule, claims));
+    for (const rule of known.rules) rules.push(...withoutClaimed(rule, claims, options));
   }
   return { rules };
 }
@@ -151,7 +154,11 @@ function ruleOf(
 }
 
 /** The rule without the addresses and the node port that belong to an earlier one. Empty if that has the cluster IP and port. */
-function withoutClaimed(rule: ServicePortRule, claims: Set<string>): ServicePortRule[] {
+function withoutClaimed(
+  rule: ServicePortRule,
+  claims: Set<string>,
+  { isOffLimits }: ServiceRulesOptions,
+): ServicePortRule[] {
   const { protocol, port, nodePort, externalIps, firewall } = rule;
   const claim = (what: string): boolean => {
     if (claims.has(what)) return false;
@@ -159,8 +166,11 @@ function withoutClaimed(rule: ServicePortRule, claims: Set<string>): ServicePort
     return true;
   };
   if (!claim(`${rule.clusterIp} ${protocol} ${port}`)) return [];
-  const free = externalIps.filter((ip) => claim(`${ip} ${protocol} ${port}`));
-  const hasNodePort = nodePort === undefined || claim(`node ${protocol} ${nodePort}`);
+  const claimExternal = (number: number, address?: string): boolean =>
+    !isOffLimits?.({ address, port: `${number}/${protocol.toUpperCase()}` }) &&
+    claim(`${address ?? 'node'} ${protocol} ${number}`);
+  const free = externalIps.filter((ip) => claimExternal(port, ip));
+  const hasNodePort = nodePort === undefined || claimExternal(nodePort);
   // The same object again, so that its part of the table need not be compiled again.
   if (free.length === externalIps.length && hasNodePort) return [rule];
   const { nodePort: _, ...others } = rule;

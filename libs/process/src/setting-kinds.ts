@@ -25,6 +25,8 @@ export interface Kinds {
   /** IPv4. */
   ip: string;
   cidr: string;
+  /** Addresses and CIDRs of both families, as CIDRs. */
+  networks: readonly string[];
   /** An IPv4 network, or an IPv4 and an IPv6 network, comma separated. */
   cidrs: readonly [ipv4: string, ...ipv6: string[]];
   /** `30000-32767`, both included. */
@@ -66,6 +68,11 @@ export const parsers: { readonly [K in keyof Kinds]: Parser<Kinds[K]> } = {
   address: parseAddress,
   addresses: (text) => splitList(text).map(parseAddress),
   ip: (text) => (isIpv4(text) ? text : refuse('it must be an IPv4 address like 10.0.0.1')),
+  networks: (text) =>
+    splitList(text).map((one) => {
+      const cidr = one.includes('/') ? one : `${one}/${isIpv4(one) ? 32 : 128}`;
+      return parseBlock(cidr) ? cidr : refuse(`${one} is neither an IP address nor a network like 10.0.0.0/24`);
+    }),
   cidr: (text) => {
     const [address = '', prefix = '', ...rest] = text.split('/');
     const isNetwork = isIpv4(address) && /^\d{1,2}$/.test(prefix) && Number(prefix) <= 32 && rest.length === 0;

@@ -168,7 +168,8 @@ class Composition {
     const nodeServer = { ...pki.certificates.node, clientCaPem: pki.ca.certificatePem, allowedClients };
     const { runtimeFor = runtime.runtimeFor } = this.options;
     const nodes = { components, host, nodeNames, runtimeFor, hasRealPods, hasAllPods: true, server: nodeServer };
-    const { agents, startAgent } = await launcher.start(nodeAgent, nodes, { ...agentSettings, ...internalServers });
+    const nodeSettings = { ...agentSettings, ...internalServers, RUNTIME: runtime.kind ?? 'fake' } as const;
+    const { agents, startAgent } = await launcher.start(nodeAgent, nodes, nodeSettings);
 
     const missing = followReadiness(informers, runtime.isAvailable && nodeNames.length > 0);
     await waitUntilReady(() => [...missing(), ...(names?.problems?.() ?? [])], clients, this.context);

@@ -6,6 +6,7 @@ import { type NodeHost } from '../../../node-agent';
 /** The selected container runtime. */
 export interface RuntimeChoice {
   readonly name: string;
+  readonly kind?: 'docker' | 'native';
   /** False if no container runtime was found. The nodes are then NotReady, and the condition has the reason. */
   readonly isAvailable: boolean;
   /** Whether pods run as processes on this machine, with addresses and files. False for simulated pods. */
@@ -63,7 +64,7 @@ async function docker(context: RuntimeContext): Promise<RuntimeChoice> {
     const name = await connection.version();
     const runtimeFor = context.host.runtimes.docker;
     const prepare = (): Promise<void> => prepareDocker(context, runtimeFor(''));
-    return { name, isAvailable: true, hasRealPods: true, notes: [], prepare, runtimeFor };
+    return { name, kind: 'docker', isAvailable: true, hasRealPods: true, notes: [], prepare, runtimeFor };
   } finally {
     connection.close();
   }
@@ -91,7 +92,7 @@ async function native(context: RuntimeContext): Promise<RuntimeChoice> {
     const program = await first.program();
     const name = context.host.relay === undefined ? 'native' : 'native without root';
     const facts = { isAvailable: true, hasRealPods: true, notes: await first.networkNotes() };
-    return { ...facts, name: `${name} (${program})`, prepare: nothing, runtimeFor: runtimes };
+    return { ...facts, kind: 'native', name: `${name} (${program})`, prepare: nothing, runtimeFor: runtimes };
   } finally {
     await first.close();
   }

@@ -198,5 +198,5 @@ export interface Value {
 export type Values = ReadonlyMap<string, Value>;
 
 export function isList({ kind }: Setting): boolean {
-  return ['list', 'urls', 'addresses', 'cidrs'].includes(kind);
+  return ['list', 'urls', 'addresses', 'cidrs', 'networks'].includes(kind);
 }

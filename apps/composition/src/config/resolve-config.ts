@@ -41,6 +41,7 @@ const serverFlags: Readonly<Record<string, string>> = {
   acmeEmail: '--acme-email',
   clusterCidr: '--cluster-cidr',
   serviceCidr: '--service-cidr',
+  firewall: '--firewall',
   overlay: '--overlay',
   replicatedVolumes: '--replicated-volumes',
   tlsSan: '--tls-san',

@@ -73,6 +73,17 @@ export const serverOptions = {
     default: '400ms',
     help: 'nestor server: time between attempts to acquire or renew the Lease of the virtual address',
   },
+  firewall: {
+    kind: 'bool',
+    optional: true,
+    help: 'nestor server: leave only SSH, the API, the ingress, WireGuard, load balancers and host ports public',
+  },
+  firewallOpen: { kind: 'list', optional: true, help: 'nestor server: more public ports: 30080, 5353/udp, 8000-8010' },
+  trustedNetworks: {
+    kind: 'networks',
+    optional: true,
+    help: 'nestor server: addresses and networks that may reach all ports, DNS and pods, such as machines that will join',
+  },
   overlay: {
     kind: 'choice',
     choices: ['vxlan', 'wireguard', 'host-gw', 'none'],

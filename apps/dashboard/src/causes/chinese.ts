@@ -356,6 +356,10 @@ export const chinese: Catalogue = {
       summary: 'Pod 使用所在节点的 DNS 服务器，该服务器无法解析 Service。',
       nextStep: '请将 dnsPolicy 设为 ClusterFirst；使用 hostNetwork 时设为 ClusterFirstWithHostNet。',
     },
+    'machine-port-in-use': {
+      summary: '端口 {port} 已被机器或集群自身占用，因此收不到流量。',
+      nextStep: '请发布其他端口；网站请使用 Ingress。',
+    },
     'load-balancer-pending': {
       summary: 'LoadBalancer 类型的 Service 没有外部地址。',
       nextStep: '请检查负载均衡控制器是否在运行并有空闲地址，或使用 NodePort。',

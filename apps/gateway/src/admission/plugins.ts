@@ -26,6 +26,7 @@ import { escalationCheck } from './built-in/escalation';
 import { extendedResourceToleration } from './built-in/extended-resource-toleration';
 import { ingressSecretRestriction } from './built-in/ingress-secrets';
 import { limitRanger } from './built-in/limit-ranges/limit-ranger';
+import { machinePortAdmission } from './built-in/machine-ports';
 import { namespaceLifecycle } from './built-in/namespace-lifecycle';
 import { nodeRestriction } from './built-in/node-restriction/node-restriction';
 import { podResizeAdmission } from './built-in/pod-resize';
@@ -88,6 +89,9 @@ export class AdmissionPlugins extends AdmissionChain {
     };
     const deviceClass = find<DeviceClass>(resources.deviceClasses);
     const extendedResourceOf = (name: string): string | undefined => deviceClass('', name)?.spec.extendedResourceName;
+    const all =
+      <T extends KubernetesObject>(definition: Resource<T>) =>
+      () => [...objectsOf<T>(table.require(definition), '')];
     const node = find(resources.nodes);
     const volume = find(resources.persistentVolumes);
     const csiDriver = find(resources.csiDrivers);
@@ -104,7 +108,7 @@ export class AdmissionPlugins extends AdmissionChain {
         pod: find(resources.pods),
         claim: find(resources.persistentVolumeClaims),
         node: (name) => node('', name),
-        nodes: () => [...objectsOf(table.require(resources.nodes), '')],
+        nodes: all(resources.nodes),
         volume: (name) => volume('', name),
         csiDriver: (name) => csiDriver('', name),
       }),
@@ -127,6 +131,7 @@ export class AdmissionPlugins extends AdmissionChain {
       defaultIngressClassAdmission(table.require(resources.ingressClasses)),
       podTopologyLabels((name) => node('', name)),
       podResizeAdmission(lookUp(resources.nodes)),
+      ...(config.machine ? [machinePortAdmission(config.machine, all(resources.nodes), all(resources.services))] : []),
       escalationCheck(rbac),
       new TeamAdmission(lookUp(resources.namespaces), objectsOfKind, authorizer),
       ...dynamicAdmission(table, webhooks, authorizer),

@@ -38,6 +38,7 @@ export function addServerCommands(root: Command): void {
     .option('--overlay <overlay>', 'transport between pods: vxlan (default), wireguard (encrypted), host-gw or none')
     .option('--virtual-address <ip>', 'an unused address for the API and the ingress, which moves to a healthy server')
     .option('--ingress', 'serve Ingresses on the ports 80 and 443 of each server')
+    .option('--firewall', 'close all ports except SSH, the API, the ingress and those that applications publish')
     .option('--acme-email <address>', "order missing TLS certificates by ACME, and accept the CA's terms of service")
     .option('--acme-directory <url>', "the CA's ACME directory (default: Let's Encrypt)")
     .option('--acme-ca-file <file>', "CA of the ACME server's own certificate (default: public CAs)")

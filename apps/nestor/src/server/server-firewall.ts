@@ -14,12 +14,5 @@ export async function printFirewall({ dataDir, trust = [], open = [] }: Firewall
   const invalid = trust.find((text) => (canonicalIp(text) ?? parseBlock(text)) === undefined);
   if (invalid !== undefined)
     throw new UserError(`--trust ${invalid} is neither an IP address nor a network such as 10.0.0.0/24`);
-  console.log(await firewallRules(terminalDialog, dataDir, trust, open.map(parsePorts)));
-}
-
-function parsePorts(text: string) {
-  const [, first, last = first, protocol = 'tcp'] = /^([1-9]\d*)(?:-([1-9]\d*))?(?:\/(tcp|udp))?$/.exec(text) ?? [];
-  if (!(Number(first) <= Number(last) && Number(last) <= 65_535))
-    throw new UserError(`--open ${text} must be a port or a range, such as 30080, 5353/udp or 30000-32767/tcp`);
-  return { purpose: '--open', protocol, ports: [first === last ? Number(first) : `${first}-${last}`] };
+  console.log(await firewallRules(terminalDialog, dataDir, trust, open));
 }

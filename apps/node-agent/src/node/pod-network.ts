@@ -19,9 +19,10 @@ export class PodNetwork {
     private readonly node: LocalNode,
   ) {}
 
-  /** Waits until the network policies of the pod, which gets this address, are in effect. Rejects if they cannot be applied. */
-  async isolate(pod: PodObject, ip: string): Promise<void> {
-    await this.hooks.beforeSandbox?.(pod, ip, this.node.ipv6Of(ip));
+  /** Waits until the network policies of the pod, if it gets an address, are in effect. Rejects if they fail, or a host port is in use. */
+  async prepare(pod: PodObject, ip: string | undefined): Promise<void> {
+    await this.hooks.checkHostPorts?.(pod);
+    if (ip !== undefined) await this.hooks.beforeSandbox?.(pod, ip, this.node.ipv6Of(ip));
   }
 
   /** Waits until the service proxy sends no traffic to the pod, for a limited time. Never rejects. */

@@ -3,6 +3,7 @@ import { connect, createServer, type Server } from 'node:net';
 import { healthPorts, serverPorts } from '#cluster';
 import { errorMessage, UserError } from '#machinery';
 import { type ClusterConfig } from '../../../composition';
+import { findOverlayPort } from './overlay-checks';
 
 const CONNECT_MS = 3_000;
 
@@ -22,14 +23,23 @@ export function clusterPorts(apiPort: number): Map<number, string> {
   ]);
 }
 
+export function ingressPorts(config: ClusterConfig): number[] {
+  const { HTTP_PORT = 80, HTTPS_PORT = 443 } = config.environmentOf('ingress');
+  return config.options.ingress ? [Number(HTTP_PORT), Number(HTTPS_PORT)] : [];
+}
+
+/** The ports that no Service or pod gets on a server, even while their process is down: `80/TCP`. */
+export function reservedPorts(config: ClusterConfig): string[] {
+  const tcp = [...clusterPorts(config.options.port).keys(), ...ingressPorts(config)];
+  const udp = [serverPorts.dns, findOverlayPort(config) ?? []].flat();
+  return [...tcp.map((port) => `${port}/TCP`), ...udp.map((port) => `${port}/UDP`)];
+}
+
 /** Listens on all ports that a server needs while `use` runs. Throws a UserError if one is in use. */
 export async function withServerPorts<T>(config: ClusterConfig, use: () => Promise<T>): Promise<T> {
   const ports = clusterPorts(config.options.port);
   for (const [name, port] of Object.entries(healthPorts)) ports.set(port, `the health checks of ${name}`);
-  if (config.options.ingress) {
-    const { HTTP_PORT: http = 80, HTTPS_PORT: https = 443 } = config.environmentOf('ingress');
-    for (const port of [http, https]) ports.set(Number(port), 'the ingress');
-  }
+  for (const port of ingressPorts(config)) ports.set(port, 'the ingress');
   const listeners: Server[] = [];
   try {
     for (const [port, purpose] of ports) {

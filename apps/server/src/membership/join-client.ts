@@ -67,7 +67,7 @@ export class JoinClient {
       }
     }
     throw new UserError(
-      `${failures.join('\n')}\nCheck that the server runs, and that no firewall blocks port ${serverPorts.supervisor}/tcp. The rules of nestor server firewall need --trust with this machine's address.`,
+      `${failures.join('\n')}\nCheck that the server runs, and that no firewall blocks port ${serverPorts.supervisor}/tcp. Nestor's firewall needs this machine's address in trustedNetworks (nestor server config set), or in --trust if you load its rules by hand.`,
     );
   }
 

@@ -1,6 +1,7 @@
 import { Controller, type DynamicModule, Inject, Module, type OnApplicationBootstrap } from '@nestjs/common';
 import { type Logger } from '#telemetry';
 import { Operation } from '../api/operation';
+import { FirewallService } from '../firewall/firewall.service';
 import { LocalServer, LOGGER } from '../machine/local-server';
 import { MachineModule } from '../machine/machine.module';
 import { serverStatus, type ServerStatus } from '../processes/server-status';
@@ -42,7 +43,7 @@ class SupersededController implements OnApplicationBootstrap {
 }
 
 /** Replaces `ServerModule` on a server that a recovery has left out. It has no processes, no virtual address and no backups. */
-@Module({ controllers: [SupersededController] })
+@Module({ controllers: [SupersededController], providers: [FirewallService] })
 export class SupersededModule {
   static forRoot(local: LocalServer, logger: Logger): DynamicModule {
     return { module: SupersededModule, imports: [MachineModule.forRoot(local, logger)] };

@@ -14,6 +14,7 @@ import { lineageOf } from '#volumes/replicated';
 import { components, electedComponents } from '../../../components';
 import { electionDefaults } from '../../../composition';
 import { type LocalServer } from '../machine/local-server';
+import { reservedPorts } from '../machine/port-checks';
 import { type ProcessCommand } from './supervised-process';
 
 type Variables = Readonly<Record<string, string>>;
@@ -98,11 +99,15 @@ function acmeVariables({ options }: LocalServer['config']): Variables {
 
 /** By component. `cluster.yaml` overrides these. */
 function wiringOf(
-  { directory, self, config }: LocalServer,
+  { directory, self, config, plan }: LocalServer,
   servers: readonly ServerAddress[],
 ): Readonly<Record<string, Variables>> {
   const { name, address } = self;
   const lineage = lineageOf(self.recoveries?.at(-1));
+  const { virtualAddress = '', trustedNetworks = [] } = config.options;
+  const machine = { RESERVED_PORTS: reservedPorts(config).join(), VIRTUAL_ADDRESS: virtualAddress };
+  const { LOAD_BALANCER_POOL, LOAD_BALANCER_ADDRESSES } = config.environmentOf('service-controller');
+  const dnsClients = [plan.clusterCidr, address, ...trustedNetworks].join();
   return {
     store: {
       STORE_NAME: name,
@@ -115,6 +120,8 @@ function wiringOf(
       STORE_INITIAL_CLUSTER_STATE: servers.length > 1 ? 'existing' : self.storeState,
     },
     gateway: {
+      ...machine,
+      BALANCES_ON_NODES: String(!LOAD_BALANCER_POOL && LOAD_BALANCER_ADDRESSES !== 'none'),
       LISTEN_ADDRESS: `0.0.0.0:${config.options.port}`,
       STORE_ENDPOINTS: servers.map((one) => storeUrl(one.address)).join(','),
       NATS_URL: `tls://${address}:${serverPorts.nats}`,
@@ -127,10 +134,12 @@ function wiringOf(
       DELETED_VOLUME_RETENTION: `${config.options.deletedVolumeRetention}ms`,
       ...(lineage !== undefined && { STORE_LINEAGE: lineage }),
     },
-    dns: { LISTEN_ADDRESS: `${address}:${serverPorts.dns}` },
+    dns: { LISTEN_ADDRESS: `${address}:${serverPorts.dns}`, DNS_CLIENTS: dnsClients },
     autoscaler: { LISTEN_ADDRESS: `${address}:${serverPorts.metricsApi}` },
     logs: { LISTEN_ADDRESS: `${address}:${serverPorts.logsApi}` },
     'node-agent': {
+      ...machine,
+      TRUSTED_NETWORKS: trustedNetworks.join(),
       NODE_NAME: name,
       NODE_IP: address,
       DATA_DIR: directory.root,

@@ -6,6 +6,7 @@ import { readCertificates } from '#pki';
 import { type ClusterConfig, labelOf } from '../../../composition';
 import { timesOf } from '../backup/backup-state';
 import { readKey } from '../backup/open-location';
+import { parsePorts } from '../firewall/rules';
 
 /** Keys of `cluster.yaml` that only `nestor up` can follow. */
 const unsupportedKeys = ['nodes', 'ha', 'federation', 'registry', 'bus'];
@@ -33,6 +34,7 @@ export async function checkServerSettings(config: ClusterConfig, source: string)
   timesOf(config, source, Date.now(), 'storeBackupSchedule');
   await readKey(backupKeyFile);
   await checkAcme(config);
+  for (const text of config.options.firewallOpen ?? []) parsePorts(text, 'firewallOpen');
   for (const file of [alertUrlFile, heartbeatUrlFile]) if (file !== undefined) await readUrlFile(file);
   for (const name of tlsSan) {
     if (isIP(name) === 0 && isDns1123Subdomain(name.toLowerCase().replace(/^\*\./, '').replaceAll('_', '-')).length > 0)

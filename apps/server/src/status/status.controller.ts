@@ -4,6 +4,7 @@ import { AlertsService } from '../alerts/alerts.service';
 import { Operation } from '../api/operation';
 import { BackupService } from '../backup/backup.service';
 import { StoreBackupService } from '../backup/store-backup.service';
+import { FirewallService } from '../firewall/firewall.service';
 import { KeysService } from '../keys/keys.service';
 import { LocalServer, type StatusSection } from '../machine/local-server';
 import { OwnMembership } from '../membership/own-membership';
@@ -26,6 +27,7 @@ export class StatusController {
     private readonly keys: KeysService,
     private readonly settings: SettingsService,
     private readonly alerts: AlertsService,
+    private readonly firewall: FirewallService,
   ) {}
 
   @Operation('status')
@@ -40,6 +42,7 @@ export class StatusController {
       keys,
       settings,
       alerts,
+      firewall: this.firewall,
       images: { status: () => this.imageStatus() },
     };
     return serverStatus(this.local, this.supervisor.status(), sources);

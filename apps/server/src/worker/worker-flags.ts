@@ -11,7 +11,8 @@ export async function workerFlags(dataDir: string, namedServer: string): Promise
   const server = await readLocalServer(dataDir);
   const { OVERLAY } = server.config.environmentOf('node-agent');
   const defaults: Readonly<Record<string, { readonly default?: string; readonly help: string }>> = nodeAgent.settings;
-  const settings = Object.entries({ ...networkVariables(server), ...(OVERLAY && { OVERLAY }) })
+  const TRUSTED_NETWORKS = server.config.options.trustedNetworks?.join();
+  const settings = Object.entries({ ...networkVariables(server), TRUSTED_NETWORKS, ...(OVERLAY && { OVERLAY }) })
     .filter(([name, value]) => value !== defaults[name]?.default)
     .map(([name, value]) => `--set ${name}=${value}`);
   const urls = readKnownServers(server.directory, server.self).map(

@@ -37,8 +37,11 @@ export class AddressPool {
    * @returns by `namespace/name`, in the order of `spec.ipFamilies`. Families without a free address are missing. A Service that cannot have
    * the address in `spec.loadBalancerIP` has none.
    */
-  assign(services: readonly DeepReadonly<Service>[]): ReadonlyMap<string, readonly string[]> {
-    const owners = new Map<string, string>();
+  assign(
+    services: readonly DeepReadonly<Service>[],
+    nodeIps: readonly string[] = [],
+  ): ReadonlyMap<string, readonly string[]> {
+    const owners = new Map(nodeIps.map((ip) => [ip, 'a node']));
     for (const service of services) this.claim(service, wantedBy(service), owners);
     const served = services.filter(
       (service) => !service.spec?.loadBalancerIP || owners.get(wantedBy(service) ?? '') === keyOf(service),

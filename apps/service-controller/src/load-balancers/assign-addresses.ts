@@ -7,6 +7,8 @@ const excludedLabel = 'node.kubernetes.io/exclude-from-external-load-balancers';
 
 export interface Assignment {
   readonly ingress: readonly LoadBalancerIngress[];
+  /** The ports that it has on the nodes: `80/TCP`. */
+  readonly ports?: readonly string[];
   /** Why the Service has no address. */
   readonly problem?: string;
   /** The node that announces the address, if it is one of a pool. */
@@ -16,6 +18,8 @@ export interface Assignment {
 export interface Cluster {
   readonly services: readonly DeepReadonly<Service>[];
   readonly nodes: readonly DeepReadonly<Node>[];
+  /** The last assignments of this process. */
+  readonly previous?: ReadonlyMap<string, Assignment>;
   /** The EndpointSlices of a Service. */
   readonly slicesOf: (service: DeepReadonly<Service>) => readonly DeepReadonly<EndpointSlice>[];
   /** The endpoints of the API server, which may be on nodes. */
@@ -32,12 +36,17 @@ export function isOurs({ spec, metadata }: DeepReadonly<Service>): boolean {
 /**
  * Gives the Services of type LoadBalancer the addresses of the nodes, as the load balancer of k3s does: external ones if a node has one, else
  * internal ones. With `externalTrafficPolicy: Local` only nodes with ready endpoints count. All Services share these addresses, so each port
- * belongs to the oldest Service that wants it.
+ * stays with the Service that has it, and otherwise goes to the oldest Service that wants it.
  * @returns by `namespace/name`
  */
 export function assignNodeAddresses(cluster: Cluster, lowestLocalhostPort?: number): ReadonlyMap<string, Assignment> {
   const { nodes, apiServers, ingresses = [] } = cluster;
-  const services = cluster.services.filter(isOurs).sort(byAge);
+  const rank = (service: DeepReadonly<Service>): number => {
+    const held = cluster.previous?.get(keyOf(service))?.ports;
+    if (listPorts(service).every((port) => held?.includes(port))) return 0;
+    return service.status?.loadBalancer?.ingress?.length ? 1 : 2;
+  };
+  const services = cluster.services.filter(isOurs).sort((a, b) => rank(a) - rank(b) || byAge(a, b));
   // Called for each node that changes, and most clusters have no such Services.
   if (services.length === 0) return new Map();
   // Connections to the servers of the cluster itself must reach them.
@@ -54,7 +63,7 @@ export function assignNodeAddresses(cluster: Cluster, lowestLocalhostPort?: numb
   const assignments = new Map<string, Assignment>();
   for (const service of services) {
     const key = keyOf(service);
-    const ports = (service.spec?.ports ?? []).map(({ port, protocol = 'TCP' }) => `${port}/${protocol}`);
+    const ports = listPorts(service);
     const taken = ports.find((port) => owners.has(port));
     const problem =
       taken === undefined
@@ -69,9 +78,13 @@ export function assignNodeAddresses(cluster: Cluster, lowestLocalhostPort?: numb
       ip,
       ipMode: 'VIP',
     }));
-    assignments.set(key, { ingress: lowestLocalhostPort === undefined ? ingress : [{ hostname: 'localhost' }] });
+    assignments.set(key, { ports, ingress: lowestLocalhostPort === undefined ? ingress : [{ hostname: 'localhost' }] });
   }
   return assignments;
+}
+
+function listPorts({ spec }: DeepReadonly<Service>): string[] {
+  return (spec?.ports ?? []).map(({ port, protocol = 'TCP' }) => `${port}/${protocol}`);
 }
 
 /** The node forwards each port of `localhost` to its node port, which hides the client's address. */

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type Node, type Service } from '#api';
 import { type DeepReadonly, keyOf } from '#machinery';
-import { announcerOf } from '#network';
+import { announcerOf, listNodeIps } from '#network';
 import { type AddressPool } from './address-pool';
 import { type Assignment, byAge, type Cluster, isOurs, usableNodes } from './assign-addresses';
 
@@ -12,7 +12,7 @@ import { type Assignment, byAge, type Cluster, isOurs, usableNodes } from './ass
  */
 export function assignPoolAddresses(pool: AddressPool, cluster: Cluster): ReadonlyMap<string, Assignment> {
   const services = cluster.services.filter(isOurs).sort(byAge);
-  const addresses = pool.assign(services);
+  const addresses = pool.assign(services, listNodeIps(cluster.nodes));
   return new Map(
     services.map((service): [string, Assignment] => {
       const key = keyOf(service);
@@ -43,5 +43,5 @@ function chooseNode(
 function problemOf({ spec }: DeepReadonly<Service>, pool: AddressPool): string {
   const wanted = spec?.loadBalancerIP ?? '';
   if (wanted === '') return 'the address pool has no free address';
-  return pool.has(wanted) ? `${wanted} is used by another Service` : `${wanted} is not in the address pool`;
+  return pool.has(wanted) ? `${wanted} is used by another Service or a node` : `${wanted} is not in the address pool`;
 }

@@ -30,6 +30,7 @@ const BY_SERVICE = 'slices by service, for load balancers';
 export class LoadBalancerReconciler implements KeyReconciler {
   /** By Service: the last problem, to report each once. */
   private readonly problems = new Map<string, string>();
+  private previous: ReadonlyMap<string, Assignment> = new Map();
 
   constructor(
     @InjectClient('service-controller') private readonly client: ObjectClient,
@@ -64,6 +65,7 @@ export class LoadBalancerReconciler implements KeyReconciler {
     const { addressPool, lowestLocalhostPort } = this.config;
     const cluster = {
       services,
+      previous: this.previous,
       nodes: this.nodes.list(),
       slicesOf: (service: DeepReadonly<Service>) => this.slices.lister.byIndex(BY_SERVICE, keyOf(service)),
       apiServers: this.slices.lister.get('default', 'kubernetes'),
@@ -73,6 +75,7 @@ export class LoadBalancerReconciler implements KeyReconciler {
       addressPool === undefined
         ? assignNodeAddresses(cluster, lowestLocalhostPort)
         : assignPoolAddresses(addressPool, cluster);
+    this.previous = assignments;
     for (const key of this.problems.keys()) if (!assignments.has(key)) this.problems.delete(key);
     for (const service of services) {
       const assignment = assignments.get(keyOf(service));

@@ -89,6 +89,21 @@ test('a port belongs to the oldest Service that wants it', async () => {
   expect(addresses('b')).toEqual(['192.0.2.1']);
 });
 
+test('an older Service that is edited does not take a port that another one serves', async () => {
+  const { cluster, addresses } = await start(
+    ready('n1', '192.0.2.1'),
+    balanced('a', { ports: [{ port: 81 }] }),
+    balanced('b'),
+  );
+  cluster.add({ ...cluster.get(resources.services, 'default/a'), spec: balanced('a').spec } as Service);
+  await run!.settled();
+  expect([addresses('a'), addresses('b')]).toEqual([[], ['192.0.2.1']]);
+  run!.stop();
+  run = startReconciler(cluster, LoadBalancerReconciler);
+  await run.settled();
+  expect([addresses('a'), addresses('b')]).toEqual([[], ['192.0.2.1']]);
+});
+
 test('the port of the API server stays its own', async () => {
   const apiServers: EndpointSlice = {
     apiVersion: 'discovery.k8s.io/v1',

@@ -70,6 +70,8 @@ function setupProblem(view: ClusterView, workload: Workload, pod: Of<'Pod'>): Pr
   if (reference !== undefined) return reference === 'resolved' ? undefined : reference;
   const details = { evidence: quote('event', message), since: timeOfEvent(event), field: ['volumes'] };
   if (message.includes('hostPath type check failed')) return problem('host-path-invalid', {}, details);
+  // The rules for Services report it.
+  if (view.eventsOf(pod, 'MachinePortInUse').length > 0 && message.includes('hostPort')) return undefined;
   if (message.includes(supersededMark)) return problem('claim-superseded', {}, details);
   if (message.includes('does not support user namespaces'))
     return problem('user-namespaces-unsupported', { node }, { ...details, field: ['hostUsers'] });

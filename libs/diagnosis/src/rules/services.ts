@@ -39,12 +39,29 @@ export function* serviceFindings(context: Context): Iterable<Finding> {
   for (const service of context.view.live('Service')) {
     for (const found of serviceProblems(context, service)) yield { ...found, object: refOf(service) };
   }
+  for (const pod of context.view.live('Pod'))
+    for (const found of machinePorts(context.view, pod, () => true)) yield { ...found, object: refOf(pod) };
+}
+
+/** Nodes repeat the event every five minutes while the conflict lasts. */
+function* machinePorts(
+  view: ClusterView,
+  object: Of<'Pod' | 'Service'>,
+  asksFor: (port: number) => boolean,
+): Iterable<Problem> {
+  for (const { message = '', lastTimestamp } of view.eventsOf(object, 'MachinePortInUse')) {
+    const port = Number(/\d+/.exec(message)?.[0]);
+    if (asksFor(port) && !view.isOlderThan(lastTimestamp, 360))
+      yield problem('machine-port-in-use', { port }, { evidence: quote('event', message) });
+  }
 }
 
 function* serviceProblems(context: Context, service: Of<'Service'>): Iterable<Problem> {
   const { selector = {}, type, ports = [] } = service.spec ?? {};
   if (type === 'LoadBalancer' && !service.status?.loadBalancer?.ingress?.length)
     yield* pendingAddress(context.view, service);
+  if (type !== 'ClusterIP' || service.spec?.externalIPs?.length)
+    yield* machinePorts(context.view, service, (port) => ports.some((one) => [one.port, one.nodePort].includes(port)));
   if (type === 'ExternalName' || Object.keys(selector).length === 0) return;
   const servers = context.workloads.selectedBy(namespaceOf(service), selector);
   if (servers.length === 0) {

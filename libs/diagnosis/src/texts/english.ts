@@ -396,6 +396,10 @@ export const englishCauses = {
     summary: 'The pod uses the DNS server of its node, which does not know Services.',
     nextStep: 'Set dnsPolicy to ClusterFirst, or to ClusterFirstWithHostNet with hostNetwork.',
   },
+  'machine-port-in-use': {
+    summary: 'Port {port} gets no traffic, because the machine or the cluster itself uses it.',
+    nextStep: 'Publish another port, or use an Ingress for a website.',
+  },
   'load-balancer-pending': {
     summary: 'The LoadBalancer Service has no external address.',
     nextStep: 'Check that a load balancer controller runs and has a free address, or use NodePort.',

@@ -29,6 +29,19 @@ export interface HostNetwork {
   ownAddresses(addresses: readonly string[]): Promise<void>;
 }
 
+/** Forwards ports of the machine to this process's network namespace. */
+export interface NodePorts {
+  /** Opens and closes ports to match `wanted`. Resolves to those that cannot be opened; every call retries them. */
+  follow(
+    wanted: readonly {
+      readonly protocol: 'tcp' | 'udp';
+      readonly at: { readonly ip: string; readonly port: number };
+      readonly target: { readonly ip: string; readonly port: number };
+    }[],
+  ): Promise<readonly { readonly port: { readonly protocol: string; readonly at: { readonly port: number } } }[]>;
+  close(): void;
+}
+
 export interface HostNetworkOptions {
   readonly cluster: string;
   readonly clusterCidr: string;

@@ -20,8 +20,9 @@ import {
 import { type BaseDependencies, type Registry, type RunningComponent } from '#telemetry';
 import { UnreachablePeers } from '../host/unreachable-peers';
 import { HealthCheckPorts } from './health-check-ports';
-import { type HostNetwork } from './host-network';
+import { type HostNetwork, type NodePorts } from './host-network';
 import { type Ipv6Rules } from './ipv6/ipv6-rules';
+import { type MachinePorts } from './machine-ports';
 import { type ProxyMetrics, createProxyMetrics } from './proxy-metrics';
 import { UserspaceForwarder } from './userspace-forwarder';
 
@@ -53,20 +54,9 @@ export interface ServiceProxyDependencies extends BaseDependencies {
   readonly network?: HostNetwork;
   /** Present if this process has its own network namespace: opens node ports on the machine. */
   readonly nodePorts?: NodePorts;
+  /** Present if this process is in the machine's network namespace. */
+  readonly machine?: MachinePorts | undefined;
   readonly metrics: Registry;
-}
-
-/** Forwards ports of the machine to this process's network namespace. */
-export interface NodePorts {
-  /** Opens and closes ports to match `wanted`. Resolves to those that cannot be opened; every call retries them. */
-  follow(
-    wanted: readonly {
-      readonly protocol: 'tcp' | 'udp';
-      readonly at: { readonly ip: string; readonly port: number };
-      readonly target: { readonly ip: string; readonly port: number };
-    }[],
-  ): Promise<readonly { readonly port: { readonly protocol: string; readonly at: { readonly port: number } } }[]>;
-  close(): void;
 }
 
 /** A pod whose containers are about to be stopped. */
@@ -209,15 +199,14 @@ class NodeServiceProxy implements ServiceProxy {
       this.slices.addHandler({ onAdd: onChange, onUpdate: onChange, onDelete: onChange }),
       this.serviceCidrs.addHandler({ onAdd: onChange, onUpdate: onChange, onDelete: onChange }),
       this.nodes.addHandler({
-        onAdd: ({ metadata }) => {
-          if (this.localNodes.has(metadata?.name ?? '')) this.request();
-        },
-        onUpdate: ({ metadata }, old) => {
-          const isLocal = this.localNodes.has(metadata?.name ?? '');
-          if (isLocal && metadata?.labels?.[ZONE] !== old.metadata?.labels?.[ZONE]) this.request();
+        onAdd: onChange,
+        onUpdate: (node, old) => {
+          const isInOtherZone = node.metadata?.labels?.[ZONE] !== old.metadata?.labels?.[ZONE];
+          if (isInOtherZone || internalIp(node) !== internalIp(old)) this.request();
         },
       }),
     ];
+    if (deps.machine !== undefined) this.removals.push(deps.machine.watch(onChange));
     // With incomplete caches, a pass would delete valid rules of the previous run.
     Promise.all([this.services, this.slices, this.nodes].map((informer) => informer.waitFor(0))).then(
       () => {
@@ -318,9 +307,11 @@ class NodeServiceProxy implements ServiceProxy {
     const start = clock.monotonic();
     try {
       this.recheck?.cancel();
+      await this.deps.machine?.update();
+      const objects = [this.services.lister.list(), this.slices.lister.list()] as const;
       const ruleSet = this.computeRules();
       const taken = await this.apply(ruleSet);
-      const ipv6Rules = await this.applyIpv6();
+      const ipv6Rules = await this.applyIpv6(objects);
       this.completed = request;
       this.failures = 0;
       this.lastError = taken.length === 0 ? undefined : `node ports in use by other processes: ${taken.join(', ')}`;
@@ -357,6 +348,7 @@ class NodeServiceProxy implements ServiceProxy {
   private rulesOptions(): ServiceRulesOptions {
     return {
       localNodes: this.localNodes,
+      isOffLimits: this.deps.machine?.isOffLimits,
       localZones: new Set(
         this.config.nodeNames.flatMap((name) => this.nodes.lister.get('', name)?.metadata?.labels?.[ZONE] ?? []),
       ),
@@ -375,12 +367,11 @@ class NodeServiceProxy implements ServiceProxy {
   }
 
   /** Resolves to the rules for IPv6. Without such addresses there are none. */
-  private async applyIpv6(): Promise<RuleSet['rules']> {
+  private async applyIpv6(objects: Parameters<Ipv6Rules['apply']>[1]): Promise<RuleSet['rules']> {
     const { network } = this.deps;
     if (network === undefined || this.config.ipv6 === undefined) return [];
     const { Ipv6Rules } = await import('./ipv6/ipv6-rules.js');
     this.ipv6 ??= new Ipv6Rules();
-    const objects = [this.services.lister.list(), this.slices.lister.list()] as const;
     const { clusterCidr, gateway } = this.config.ipv6;
     const options = { ...this.tableOptions('IPv6'), clusterCidr, gateway };
     return (await this.ipv6.apply(network, objects, this.rulesOptions(), options)).rules;
@@ -480,6 +471,7 @@ class NodeServiceProxy implements ServiceProxy {
       masqueradeMark: 0x4000,
       masqueradesPods: !this.filtersBridges,
       tunnel: this.config.tunnel,
+      machine: this.deps.machine?.guard,
     };
   }
 

@@ -61,7 +61,7 @@ export class SandboxCreator {
       if (!isHostNetwork && ip === undefined) throw new Error('no addresses left in the podCIDR of the node');
       const warnings = await filesystem?.writePodFiles(pod, ip === undefined ? [] : addressesOf(node, ip));
       for (const warning of warnings ?? []) recorder.event(pod, 'Warning', 'DNSConfigForming', warning);
-      if (ip !== undefined) await this.network.isolate(worker.current, ip);
+      await this.network.prepare(worker.current, ip);
       const ipv6 = ip === undefined ? undefined : addresses.ipv6Of(ip);
       const { allocated } = worker;
       const { podPidsLimit: pidsLimit } = this.config;

@@ -106,6 +106,8 @@ Add two more servers, so that any one machine may fail. Within 24 hours, run on 
 
 Workers:  sudo nestor token create
 kubectl:  export KUBECONFIG=${directory.kubeconfig}`);
+    if (config.options.firewall)
+      dialog.say('Firewall: before machines join, run sudo nestor server config set trustedNetworks=<their addresses>');
   };
   return { prepare, undo: adoption && (() => adoption.undo()), finish };
 }

@@ -13,6 +13,7 @@ import {
 import { systemClock, UserError } from '#machinery';
 import { holdHostMutex } from '#process';
 import { type Dialog } from '#terminal';
+import { removeFirewall } from '../../firewall/firewall.service';
 import { hasPool, poolPaths, readRecords, removePool } from '../../volumes/pool/pool-files';
 import { removeUnit } from './systemd';
 
@@ -38,6 +39,7 @@ export async function removeServer(
   const say = (line: string): void => dialog.say(`  ${line}`);
   await removeUnit(directory);
   await stopServer(directory);
+  await removeFirewall(directory);
   // An empty file needs no room on a full disk.
   if (existsSync(directory.serverFile)) await writeFile(directory.incompleteFile, '');
   if (hasPool(directory) && (await isPoolSpare())) {

@@ -101,7 +101,7 @@ async function warnOfFirewall(dialog: Dialog, servers: readonly string[]): Promi
   if (results.some((result) => result !== 'silent')) return;
   dialog.warn(
     `Note: port ${serverPorts.nats}/tcp of ${hosts.join(', ')} does not respond, and the node needs it. ` +
-      "If the cluster uses the rules of nestor server firewall, load them again with --trust and this machine's address.",
+      "Nestor's firewall needs this machine's address in trustedNetworks (nestor server config set), or in --trust if you load its rules by hand.",
   );
 }
 

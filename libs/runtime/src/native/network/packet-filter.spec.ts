@@ -12,7 +12,7 @@ test('forwards host ports to pods, from one address or all', () => {
     ],
   });
   expect(rules).toContain('fib daddr type local tcp dport 8080 dnat to 10.1.0.2:80');
-  expect(rules).toContain('ip daddr 192.0.2.1 udp dport 8080 dnat to 10.1.0.2:80');
+  expect(rules).toContain('ip daddr 192.0.2.1 fib daddr type local udp dport 8080 dnat to 10.1.0.2:80');
 });
 
 test('forwards host ports to both addresses of a pod, unless they are for addresses of one family', () => {
@@ -33,7 +33,7 @@ test('forwards host ports to both addresses of a pod, unless they are for addres
     'fib daddr type local tcp dport 2 dnat to 10.1.0.2:80',
     `${local} tcp dport 1 dnat to [fd00::2]:80`,
     `${local} tcp dport 3 dnat to [fd00::2]:80`,
-    'ip6 daddr fd01::1 tcp dport 4 dnat to [fd00::2]:80',
+    'ip6 daddr fd01::1 fib daddr type local tcp dport 4 dnat to [fd00::2]:80',
   ]);
 });
 

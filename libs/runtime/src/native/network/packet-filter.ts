@@ -65,7 +65,7 @@ function tableOf(
   const isOwn = (hostIp: string): boolean => hostIp === '' || hostIp.includes(':') === (name === 'ip6');
   const own = ports.filter(({ hostIp = '' }) => isOwn(hostIp));
   const forwards = own.map(({ podIp, containerPort, hostPort, hostIp = '', protocol }) => {
-    const address = hostIp === '' || hostIp === any ? local : `${name} daddr ${hostIp}`;
+    const address = hostIp === '' || hostIp === any ? local : `${name} daddr ${hostIp} fib daddr type local`;
     const target = name === 'ip6' ? `[${podIp}]` : podIp;
     return `    ${address} ${protocol.toLowerCase()} dport ${hostPort} dnat to ${target}:${containerPort}`;
   });
