@@ -148,6 +148,7 @@ describeWith(['docker', 'root'], 'pods on Docker', () => {
 
       await restarted.collectImages({ ...never, highThresholdPercent: 0 });
       await restarted.collectImages({ ...policy, unusedUploadMs: 3_600_000 });
+      await restarted.collectImages({ ...policy, highThresholdPercent: 0, minimumAgeMs: 3_600_000 });
       expect(await missing()).toEqual([]);
       await restarted.collectImages({ ...policy, unusedUploadMs: 0 });
       expect(await missing()).toEqual([upload('unused')]);

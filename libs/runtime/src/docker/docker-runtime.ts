@@ -323,7 +323,7 @@ export class DockerRuntime implements ContainerRuntime {
 
   /** Images of `nestor.local/` are created on this machine instead. */
   addImage(name: string, image: ImageContent): Promise<void> {
-    return addImage(this.engine, name, image);
+    return addImage(this.engine, name, image).then(() => this.garbage?.recordUpload(name));
   }
 
   async pullImage(image: string, credentials?: ImageCredentials): Promise<string> {

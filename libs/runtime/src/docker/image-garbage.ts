@@ -42,6 +42,14 @@ export class EngineImageGarbage {
     });
   }
 
+  /** Records when the copy of an uploaded image has arrived, so that it stays until its container exists. */
+  recordUpload(name: string): Promise<void> {
+    return this.update(async (own, now) => {
+      const { id } = (await this.images.status(name)) ?? {};
+      if (id !== undefined) own.set(id, { pulledAs: [], ...own.get(id), createdAt: now, lastUsedAt: now });
+    });
+  }
+
   /** @param directory where the engine keeps its images */
   collect(policy: GarbagePolicy, directory: string) {
     return this.update(async (own, now) => {
@@ -49,7 +57,7 @@ export class EngineImageGarbage {
       const containers = await this.engine.call((docker) => docker.listContainers({ all: true, filters: {} }));
       for (const id of own.keys()) if (!images.some((image) => image.id === id)) own.delete(id);
       const candidates = images.flatMap(({ id, tags, digests }) => {
-        if (!own.has(id) && tags.some(isUploadName)) own.set(id, { pulledAs: [], createdAt: now, lastUsedAt: now });
+        if (!own.has(id) && tags.some(isUploadName)) own.set(id, { pulledAs: [], createdAt: 0, lastUsedAt: now });
         const record = own.get(id);
         if (record === undefined || !tags.every((tag) => isUploadName(tag) || record.pulledAs.includes(tag))) return [];
         const users = containers.filter(({ ImageID }) => ImageID === id).map(({ Id }) => Id);
