@@ -22,7 +22,8 @@ export const component: Component<typeof settings> = {
   settings,
   async create(values, dependencies, context) {
     const { createDns, dnsConfig, publishDns } = await import('./index.js');
-    const dns = context.add(await createDns(dnsConfig(values), dependencies.as(users.dns, 'dns')));
+    const config = { ...dnsConfig(values), succession: context.succession };
+    const dns = context.add(await createDns(config, dependencies.as(users.dns, 'dns')));
     context.logger.info({ addresses: dns.addresses }, 'serving names');
     return publishDns(dns, values, dependencies, context);
   },

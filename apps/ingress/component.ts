@@ -50,10 +50,10 @@ export const component = electedComponent({
     { name: 'nestor:ingress', namespace: 'kube-system', user: users.ingress, rules: announce('nestor-ingress') },
   ],
   settings,
-  async create(values, dependencies) {
+  async create(values, dependencies, { succession, signal }) {
     const { createIngress, ingressConfig } = await import('./index.js');
     const ingress = await createIngress(
-      ingressConfig(values),
+      { ...ingressConfig(values), succession, signal },
       dependencies.as(users.ingress, 'ingress'),
       dependencies.bus,
     );

@@ -13,7 +13,7 @@ export interface RunningIngress extends RunningComponent {
   readonly ports: IngressPorts;
 }
 
-/** Starts to serve Ingresses. Rejects if a port is in use. */
+/** Starts to serve Ingresses, and resolves when it has their rules and listens. Rejects if a port is in use. */
 export async function createIngress(
   config: IngressConfig,
   dependencies: ControllerDependencies,
@@ -32,8 +32,9 @@ export async function createIngress(
     },
   );
   const stop = async (): Promise<void> => {
-    isStopping = true;
-    if (config.shutdownDelayMs) await delay(dependencies.clock, config.shutdownDelayMs);
+    // Load balancers need not react if a successor takes the ports.
+    isStopping = !config.succession?.isReplaced();
+    if (isStopping && config.shutdownDelayMs) await delay(dependencies.clock, config.shutdownDelayMs);
     await running.stop().finally(() => log?.stop());
   };
   return { ...running, ports, stop };

@@ -86,6 +86,15 @@ export {
   type NetworkPlan,
   podPrefixFor,
 } from './src/network/network-plan';
+export {
+  digestVariable,
+  findProcess,
+  lastingProcesses,
+  processLogLimits,
+  recordProcess,
+  signalProcess,
+  UNSUPERVISED_MS,
+} from './src/servers/process-records';
 export { gatewayTls, readKnownServers, storeAddressOf, withSelfFirst } from './src/servers/server-access';
 export {
   defaultServerRoot,

@@ -28,6 +28,7 @@ export { main, runProcess } from './src/main';
 export { type PostgresServer, type ServerAddress } from './src/postgres-server';
 export { type ComponentContext, type ProcessContext } from './src/process-context';
 export { ProcessReporter } from './src/process-reporter';
+export { type App } from './src/run-app';
 export { type Address, parsers } from './src/setting-kinds';
 export {
   readSettings,
@@ -39,3 +40,4 @@ export {
   wiring,
 } from './src/settings';
 export { onStopSignal } from './src/stop-signals';
+export { noSuccession, type Succession } from './src/succession';

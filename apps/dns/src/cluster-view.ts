@@ -19,6 +19,7 @@ function canonical(addresses: readonly string[]): string[] {
 export class ClusterView {
   /** Whether the caches are complete. */
   isSynced = false;
+  readonly synced: Promise<unknown>;
   private readonly namespaces;
   private readonly services;
   private readonly endpointSlices;
@@ -43,7 +44,7 @@ export class ClusterView {
     this.namespaces = namespaces.lister;
     this.services = services.lister;
     this.endpointSlices = slices.lister;
-    Promise.all([namespaces, services, slices].map((informer) => informer.waitFor(0))).then(
+    this.synced = Promise.all([namespaces, services, slices].map((informer) => informer.waitFor(0))).then(
       () => (this.isSynced = true),
       (error: unknown) => logger.debug({ err: error }, 'stopped before the informers had synced'),
     );

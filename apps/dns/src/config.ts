@@ -1,4 +1,5 @@
 import { type ControllerDependencies } from '#controller';
+import { type Succession } from '#process';
 import { type RunningComponent } from '#telemetry';
 import { type UpstreamAddress } from './upstream';
 
@@ -17,6 +18,7 @@ export interface DnsConfig {
   readonly upstreams?: readonly UpstreamAddress[];
   /** Default `/etc/resolv.conf`. */
   readonly resolvConf?: string;
+  readonly succession?: Succession;
 }
 
 export type DnsDependencies = Pick<ControllerDependencies, 'informers' | 'clock' | 'random' | 'logger' | 'metrics'>;

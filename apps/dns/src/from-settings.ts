@@ -37,7 +37,7 @@ export function publishDns(
   dns: RunningDns,
   { CLUSTER_DNS: clusterIp, ADVERTISE_ADDRESS: advertised, REPLICA: replica = nodeNameOf(hostname()) }: DnsSettings,
   dependencies: ComponentDependencies,
-  { logger }: ComponentContext,
+  { logger, succession }: ComponentContext,
 ): RunningComponent {
   const name = 'DNS announcer';
   if (clusterIp === undefined) return { name, stop: () => Promise.resolve() };
@@ -50,7 +50,7 @@ export function publishDns(
   let problems = ['the Service kube-system/kube-dns has no endpoint'];
   const announcing = announceDns(
     { clusterIp, endpoints, replica },
-    { ...dependencies.as(users.dns, 'dns'), signal },
+    { ...dependencies.as(users.dns, 'dns'), signal, isReplaced: succession?.isReplaced },
   ).then(
     (announcer) => {
       problems = [];

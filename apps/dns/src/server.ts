@@ -6,6 +6,8 @@ import { type Node, resources } from '#api';
 import { type Informer } from '#controller';
 import { type Timer } from '#machinery';
 import { isInCidr, listNodeIps } from '#network';
+import { noSuccession } from '#process';
+import { ClusterView } from './cluster-view';
 import { CONFIG, DEPENDENCIES, type DnsConfig, type DnsDependencies, ZONE } from './config';
 import { ConnectionTable } from './connection-table';
 import { type DnsResponse } from './handler';
@@ -40,6 +42,7 @@ export class DnsServer implements OnApplicationBootstrap, OnApplicationShutdown 
     @Inject(DEPENDENCIES) private readonly dependencies: DnsDependencies,
     private readonly resolver: Resolver,
     private readonly metrics: DnsMetrics,
+    private readonly view: ClusterView,
   ) {
     this.nodes = config.clients && dependencies.informers.informer(resources.nodes);
     this.nodes?.addIndex(BY_NODE_IP, (node) => listNodeIps([node]));
@@ -47,6 +50,7 @@ export class DnsServer implements OnApplicationBootstrap, OnApplicationShutdown 
 
   /** Rejects if an address is in use, and then listens nowhere. */
   async onApplicationBootstrap(): Promise<void> {
+    if (this.config.succession?.hasPredecessor()) await this.view.synced;
     try {
       for (const one of this.config.listen)
         this.resolver.ownAddresses.push({ address: one.address, port: await this.listen(one) });
@@ -67,14 +71,15 @@ export class DnsServer implements OnApplicationBootstrap, OnApplicationShutdown 
   /** Listens over UDP and TCP. Resolves to the port, which is a free one if `port` is 0. */
   private async listen({ address, port }: UpstreamAddress): Promise<number> {
     const tcp = net.createServer((socket) => this.serve(socket));
-    tcp.listen({ host: address, port, exclusive: true });
-    await once(tcp, 'listening');
+    const { takePort } = this.config.succession ?? noSuccession;
+    // Resolvers fail at once on a closed port, so a successor listens beside its predecessor. Node before 22.12 ignores the option.
+    const sharing = { reusePort: this.config.succession !== undefined };
+    await takePort(() => once(tcp.listen({ host: address, port, exclusive: true, ...sharing }), 'listening'));
     this.tcp.push(tcp);
     const bound = (tcp.address() as net.AddressInfo).port;
     const family = net.isIPv6(address) ? 6 : 4;
-    const udp = dgram.createSocket(family === 6 ? 'udp6' : 'udp4');
-    udp.bind({ address, port: bound, exclusive: true });
-    await once(udp, 'listening');
+    const udp = dgram.createSocket({ type: family === 6 ? 'udp6' : 'udp4', ...sharing });
+    await takePort(() => once(udp.bind({ address, port: bound, exclusive: true }), 'listening'));
     this.udp.push(udp);
     for (const one of [tcp, udp]) {
       one.on('error', (error: Error) =>

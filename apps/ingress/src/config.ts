@@ -1,5 +1,5 @@
 import { DomainLimits } from '#acme';
-import { hostAddresses, type Settings } from '#process';
+import { hostAddresses, type Settings, type Succession } from '#process';
 import { edgeOptions } from './edge-settings';
 import { type EdgeOptions } from './proxy/edge/edge-options';
 import { type settings } from './settings';
@@ -31,7 +31,7 @@ export interface IngressConfig {
   /** 0: any free port. */
   readonly httpPort: number;
   readonly httpsPort: number;
-  /** Called with the actual ports before any request is served. */
+  /** Called with the actual ports when they are open. */
   readonly onListening?: (ports: IngressPorts) => void;
   /** Where clients reach the ingress, for the status of Ingresses: IP addresses or names. */
   readonly addresses: readonly string[];
@@ -50,6 +50,9 @@ export interface IngressConfig {
   readonly shutdownDelayMs?: number;
   /** How long current requests have to finish when it stops. */
   readonly drainMs: number;
+  readonly succession?: Succession;
+  /** Ends a start that still waits for the rules. */
+  readonly signal?: AbortSignal;
 }
 
 export function ingressConfig(values: Settings<typeof settings>): IngressConfig {

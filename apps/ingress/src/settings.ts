@@ -2,7 +2,7 @@ import { type SettingsTable } from '#process';
 
 /** Settings from the environment. */
 export const settings = {
-  LISTEN_HOST: { kind: 'string', default: '0.0.0.0', help: 'address to listen on' },
+  LISTEN_HOST: { kind: 'string', default: '::', help: 'address to listen on; `::` is all of IPv4 and IPv6' },
   HTTP_PORT: { kind: 'integer', bounds: [0, 65_535], default: '80', help: 'port for HTTP' },
   HTTPS_PORT: { kind: 'integer', bounds: [0, 65_535], default: '443', help: 'port for HTTPS' },
   INGRESS_ADDRESSES: {

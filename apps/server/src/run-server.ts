@@ -7,8 +7,10 @@ import {
   type ClusterReport,
   ControlSocket,
   gatewayTls,
+  lastingProcesses,
   lockDirectory,
   nestorProgram,
+  recordProcess,
   releaseStartupMemory,
 } from '#cluster';
 import { UserError } from '#machinery';
@@ -17,10 +19,11 @@ import { createLogger } from '#telemetry';
 import { ChildExit, withInterruption } from '#terminal';
 import { createHttpsApplication, listen } from './api/https-application';
 import { checkEncryptionKey } from './keys/encryption-key';
+import { endSurvivor } from './machine/kill-components';
 import { type EndReason, Lifetime } from './machine/lifetime';
 import { type LocalServer, readLocalServer } from './machine/local-server';
 import { findAddressProblem } from './machine/own-address';
-import { RESTART_CODE, restartVariable } from './machine/restart';
+import { isUnitStopping, RESTART_CODE, restartVariable } from './machine/restart';
 import { installStagedStore } from './machine/store-files';
 import { type TlsOptions } from './machine/supervisor-client';
 import { checkLineage } from './membership/lineage';
@@ -33,7 +36,7 @@ import { ServerModule } from './server.module';
 export interface RunningServer {
   /** Resolves when it has stopped its processes and released the data directory. */
   readonly stopped: Promise<EndReason>;
-  stop(): void;
+  stop(reason?: EndReason): void;
 }
 
 /** Locks the data directory and starts its supervisor. Fails with a UserError. */
@@ -48,6 +51,8 @@ export async function startServer(dataDir: string): Promise<RunningServer> {
   });
   const { isSuperseded } = self;
   const logger = createLogger('supervisor', { level: config.options.logLevel });
+  if (isSuperseded) for (const name of lastingProcesses) await endSurvivor(directory, name, 'SIGKILL');
+  await recordProcess(directory, 'supervisor').catch((err: unknown) => logger.warn({ err }, 'cannot record the pid'));
   const readKeys = (): TlsOptions => {
     const { caPem: ca, certificatePem: cert, keyPem: key } = gatewayTls(directory, 'tls');
     return { ca, cert, key };
@@ -56,7 +61,7 @@ export async function startServer(dataDir: string): Promise<RunningServer> {
   const application = await createHttpsApplication(root, readKeys, logger);
   const lifetime = application.get(Lifetime);
   const services = isSuperseded ? undefined : application.get(OptionalServices);
-  const stop = (): void => lifetime.end('stop');
+  const stop = (reason: EndReason = 'stop'): void => lifetime.end(reason);
   const report = (): ClusterReport => ({
     pid: process.pid,
     phase: lifetime.signal.aborted ? 'stopping' : 'ready',
@@ -104,8 +109,10 @@ async function prepareStart(local: LocalServer): Promise<void> {
 
 /** Resolves when the server has stopped for good, at the latest after `interrupted` aborts. */
 export async function serveUntilStopped(server: RunningServer, root: string, interrupted: AbortSignal): Promise<void> {
-  if (interrupted.aborted) server.stop();
-  interrupted.addEventListener('abort', () => server.stop(), { once: true });
+  const isFromTerminal = () => ['SIGINT', 'SIGHUP'].includes((interrupted.reason as { signal: string }).signal);
+  const end = async () => server.stop(isFromTerminal() || (await isUnitStopping(root)) ? 'stop' : 'exit');
+  if (interrupted.aborted) await end();
+  interrupted.addEventListener('abort', () => void end(), { once: true });
   if ((await server.stopped) === 'stop' || interrupted.aborted) return;
   if (process.env[restartVariable]) throw new ChildExit(RESTART_CODE);
   // Node cannot replace its own process, so this one stays as the parent.
@@ -115,7 +122,7 @@ export async function serveUntilStopped(server: RunningServer, root: string, int
       env: { ...process.env, [restartVariable]: 'true' },
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     });
-    const stop = (): void => void child.kill('SIGTERM');
+    const stop = (): void => void child.kill(isFromTerminal() ? 'SIGINT' : 'SIGTERM');
     interrupted.addEventListener('abort', stop, { once: true });
     [code] = (await once(child, 'exit')) as [number | null];
     interrupted.removeEventListener('abort', stop);

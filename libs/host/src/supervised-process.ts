@@ -62,6 +62,15 @@ export class SupervisedProcess {
     limit.cancel();
   }
 
+  /** Lets the process run on by itself, without its pipes. This object must not be used afterwards. */
+  release(): void {
+    this.isWanted = false;
+    this.timer?.cancel();
+    if (this.child?.connected) this.child.disconnect();
+    for (const pipe of this.child?.stdio ?? []) pipe?.destroy();
+    this.child?.unref();
+  }
+
   private spawn(): void {
     const { clock } = this.options;
     const startedAt = clock.monotonic();

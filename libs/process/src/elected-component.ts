@@ -4,6 +4,7 @@ import { controllerSettings } from './common-settings';
 import { type Component, type Declaration } from './component';
 import { type ComponentDependencies } from './component-dependencies';
 import { connectElected } from './connect';
+import { type ComponentContext } from './process-context';
 import { type Settings, type SettingsTable } from './settings';
 
 interface ElectedDeclaration<T extends SettingsTable, Running> extends Declaration<T> {
@@ -12,7 +13,7 @@ interface ElectedDeclaration<T extends SettingsTable, Running> extends Declarati
   readonly projections?: () => readonly Projection[];
   /** See `Component.check`. */
   check?(settings: Settings<T>): Promise<void>;
-  create(settings: Settings<T>, dependencies: ComponentDependencies): Promise<Running>;
+  create(settings: Settings<T>, dependencies: ComponentDependencies, context: ComponentContext): Promise<Running>;
 }
 
 /** Declares a component with leader election, such as a controller. The settings of the bus and of the election are added to its own. */

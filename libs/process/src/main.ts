@@ -1,6 +1,6 @@
 import { systemClock } from '#machinery';
 import { createLogger } from '#telemetry';
-import { type App, runApps } from './run-app';
+import { type App, type Host, runApps } from './run-app';
 
 /** Runs a component with the environment and the arguments of this process. A `main.ts` only calls this function. */
 export function main(component: App['component']): void {
@@ -8,7 +8,11 @@ export function main(component: App['component']): void {
 }
 
 /** Runs components in this process, and ends the process when they have stopped. */
-export function runProcess(apps: readonly App[], args: readonly string[] = []): Promise<void> {
+export function runProcess(
+  apps: readonly App[],
+  args: readonly string[] = [],
+  overrides: Partial<Host> & { readonly outlastsParent?: () => boolean } = {},
+): Promise<void> {
   return runApps(apps, {
     args,
     env: process.env,
@@ -19,8 +23,9 @@ export function runProcess(apps: readonly App[], args: readonly string[] = []): 
     on: (event, listener) => {
       process.on(event, listener);
       // A child process with an IPC channel also stops when its parent ends, even if the parent crashes.
-      if (event === 'SIGTERM') process.once('disconnect', () => listener('disconnect'));
+      if (event === 'SIGTERM') process.once('disconnect', () => overrides.outlastsParent?.() || listener('disconnect'));
     },
     exit: (code) => process.exit(code),
+    ...overrides,
   });
 }

@@ -3,6 +3,7 @@ import { type BaseDependencies, type HealthCheck, type Registry, type RunningCom
 import { type processSettings } from './common-settings';
 import { type DebugPage } from './health-server';
 import { type Settings, type SettingsTable } from './settings';
+import { type Succession } from './succession';
 
 /** What every process gives to the components that it starts. */
 export interface ComponentContext extends BaseDependencies {
@@ -12,6 +13,7 @@ export interface ComponentContext extends BaseDependencies {
   readonly add: <C extends RunningComponent>(component: C) => C;
   /** The certificate and key of two settings, which follow renewals. Undefined if one of them is not set. */
   readonly keyPair: (certificate: string, key: string) => RenewedKeyPair | undefined;
+  readonly succession?: Succession;
 }
 
 /** The context of a component that reaches the others over the network. */

@@ -23,6 +23,7 @@ import {
   type SettingsTable,
 } from './settings';
 import { REPEATED_SIGNAL_MS } from './stop-signals';
+import { noSuccession, type Succession } from './succession';
 
 /** The operations of the operating system process that `runApp` uses. Injected, so that tests need no separate process. */
 export interface Host {
@@ -30,6 +31,9 @@ export interface Host {
   readonly env: NodeJS.ProcessEnv;
   readonly clock: Clock;
   readonly random: () => number;
+  readonly succession?: Succession;
+  /** Called when all components have started, before the process reports that it is ready. */
+  onStarted?(): Promise<void>;
   /** To standard output or standard error. */
   print(to: 'out' | 'err', text: string): void;
   createLogger(name: string, level: string): Logger;
@@ -128,17 +132,19 @@ class Life {
   }
 
   private async start(): Promise<void> {
+    const { checks, metrics, pages, logger } = this;
+    const serveHealth = async (): Promise<void> => {
+      const server = await startHealthServer({ address: this.settings.HEALTH_ADDRESS, checks, metrics, pages, logger });
+      this.components.unshift(server);
+    };
+    const { hasPredecessor, takePort } = this.host.succession ?? noSuccession;
     try {
-      this.components.push(
-        await startHealthServer({
-          address: this.settings.HEALTH_ADDRESS,
-          checks: this.checks,
-          metrics: this.metrics,
-          pages: this.pages,
-          logger: this.logger,
-        }),
-      );
+      // Taking the health port stops the predecessor, which must serve until the components have started.
+      const isSuccessor = hasPredecessor();
+      if (!isSuccessor) await serveHealth();
       for (const app of this.apps) await app.component.start(this.context(app));
+      if (isSuccessor) await takePort(serveHealth);
+      await this.host.onStarted?.();
       this.hasStarted = true;
       this.logger.info('started');
     } catch (error) {
@@ -169,6 +175,7 @@ class Life {
       random: host.random,
       metrics,
       signal,
+      succession: host.succession,
       add: (running) => {
         this.components.push(running);
         signal.throwIfAborted();

@@ -9,10 +9,13 @@ export class ChildExit extends Error {
   }
 }
 
-/** Calls `use` with a signal that aborts on SIGINT, SIGTERM and SIGHUP, and when a parent with an IPC channel ends. */
+/**
+ * Calls `use` with a signal that aborts on SIGINT, SIGTERM and SIGHUP, and when a parent with an IPC channel ends.
+ * The reason's `signal` has the name of the signal.
+ */
 export async function withInterruption<T>(use: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const controller = new AbortController();
-  const abort = (): void => controller.abort(new UserError('interrupted'));
+  const abort = (signal?: string): void => controller.abort(Object.assign(new UserError('interrupted'), { signal }));
   const events = ['SIGINT', 'SIGTERM', 'SIGHUP', 'disconnect'];
   for (const event of events) process.on(event, abort);
   try {

@@ -100,7 +100,11 @@ export class AcmeLab {
   }
 
   /** Replaces the running ingress by one that has only the state in the API. */
-  async start(changes: Partial<AcmeConfig> = {}, dataPlane: DataPlaneChoice = 'builtin'): Promise<void> {
+  async start(
+    changes: Partial<AcmeConfig> = {},
+    dataPlane: DataPlaneChoice = 'builtin',
+    host = ownAddress,
+  ): Promise<void> {
     await this.running?.stop();
     const caPem = readFileSync(this.pebble.caFile, 'utf8');
     const acme = {
@@ -111,7 +115,7 @@ export class AcmeLab {
       checksHosts: true,
       ...changes,
     };
-    const ports = { host: ownAddress, addresses: [ownAddress], httpPort: 80, httpsPort: 443 };
+    const ports = { host, addresses: [ownAddress], httpPort: 80, httpsPort: 443 };
     this.running = await createIngress(
       { ...ports, acme, dataPlane, usesExternalNames: false, reachesPods: true, drainMs: 0 },
       { ...this.cluster.dependencies(), clock: this.clock },

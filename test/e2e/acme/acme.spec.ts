@@ -5,6 +5,7 @@ import { acmeCertificates, DomainLimits } from '#acme';
 import { resources, type Secret } from '#api';
 import { createCa } from '#pki';
 import { apiError } from '#testing';
+import { settings } from '../../../apps/ingress/src/settings';
 import { eventually } from '../../tools/eventually';
 import { Pebble } from '../../tools/pebble';
 import { describeWith } from '../../tools/requirements';
@@ -59,6 +60,23 @@ describeWith(['root', 'ip', 'pebble', 'nginx'], 'certificates by ACME', () => {
     await pebble.restart({ lifetimeSeconds: 900 * 86_400 });
     return serial;
   }
+
+  it('gets a certificate for a host that has only an IPv6 address', async () => {
+    execFileSync('ip', ['address', 'replace', 'fd00::7/128', 'dev', 'lo', 'nodad']);
+    // The stranger has port 80 of one address, and the ingress needs it on all.
+    await once(strangerServer.close(), 'close');
+    try {
+      lab.setNames({ 'a.test': ['fd00::7'] });
+      await lab.start({}, 'builtin', settings.LISTEN_HOST.default);
+      lab.cluster.add(ingress(['a.test']));
+      await lab.served('a.test');
+      expect(lab.orders).toBe(1);
+    } finally {
+      await lab.start();
+      await once(strangerServer.listen(80, stranger), 'listening');
+      execFileSync('ip', ['address', 'delete', 'fd00::7/128', 'dev', 'lo']);
+    }
+  });
 
   it('waits for DNS, and orders again only for an added host when Ingresses share a Secret or are re-created', async () => {
     const annotations = { 'nginx.ingress.kubernetes.io/whitelist-source-range': '192.0.2.0/24' };

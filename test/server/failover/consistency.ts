@@ -10,14 +10,14 @@ import { Tunnels } from './tunnels';
 
 /** A broker of version 2.9 notices a lost client or route only at TCP's next retransmission, after up to two minutes. */
 const SETTLE_MS = 180_000;
-const controllers = [...electedComponents().map(({ name }) => name), 'dns'];
+const controllers = electedComponents().map(({ name }) => name);
 
 /** Checks that each component has exactly one connection to the bus, and that each broker has a route to both others. */
 export async function expectWholeBus(lab: ServersLab): Promise<void> {
   const monitor = async <T>(host: string, page: string): Promise<T> =>
     JSON.parse(await lab.must(host, `busybox wget -Y off -qO- http://127.0.0.1:${healthPorts.nats}/${page}`)) as T;
   const wanted = SERVERS.flatMap((host) =>
-    ['gateway', 'node-agent', ...controllers].map((name) => `${name} on ${host}`),
+    ['gateway', 'node-agent', 'dns', ...controllers].map((name) => `${name} on ${host}`),
   );
   await eventually(async () => {
     const names: string[] = [];
@@ -38,10 +38,13 @@ export async function expectAgreeingCaches(lab: ServersLab, api: ObjectClient): 
   try {
     for (const [index, tunnels] of all.entries()) {
       const host = SERVERS[index];
-      const [shared, agent] = await Promise.all(
-        [healthPorts.controllers, healthPorts['node-agent']].map((port) => tunnels.to(`127.0.0.1:${port}`)),
+      const [shared, agent, dns] = await Promise.all(
+        [healthPorts.controllers, healthPorts['node-agent'], healthPorts.dns].map((port) =>
+          tunnels.to(`127.0.0.1:${port}`),
+        ),
       );
       processes.set(`node-agent on ${host}`, () => httpGet(agent!, '/debug/informers'));
+      processes.set(`dns on ${host}`, () => httpGet(dns!, '/debug/informers'));
       for (const name of controllers)
         processes.set(`${name} on ${host}`, () => httpGet(shared!, `/debug/informers/${name}`));
     }

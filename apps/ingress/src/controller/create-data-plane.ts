@@ -1,3 +1,6 @@
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { ignoreCodes } from '#host';
 import { type DataPlaneChoice } from '../config';
 import { DataPlane, type DataPlaneConfig } from '../proxy/data-plane';
 import { type ProxyDependencies } from '../proxy/proxy';
@@ -6,12 +9,20 @@ import { httpPort, httpsPort } from '../rules/ports';
 /** The methods that both data planes have. */
 export type AnyDataPlane = Pick<DataPlane, 'apply' | 'portOf' | 'stop'>;
 
+async function hasIpv6(): Promise<boolean> {
+  const probe = createServer().listen(0, '::');
+  const opened = await once(probe, 'listening').catch(ignoreCodes('EAFNOSUPPORT', 'EPROTONOSUPPORT', 'EADDRNOTAVAIL'));
+  probe.close();
+  return opened !== undefined;
+}
+
 /** Chooses the data plane. Without a suitable nginx it is the built-in one. */
 export async function createDataPlane(
   choice: DataPlaneChoice,
-  config: DataPlaneConfig,
+  wanted: DataPlaneConfig,
   dependencies: ProxyDependencies,
 ): Promise<AnyDataPlane> {
+  const config = wanted.host === '::' && !(await hasIpv6()) ? { ...wanted, host: '0.0.0.0' } : wanted;
   if (choice === 'builtin') return new DataPlane(config, dependencies);
   const { logger } = dependencies;
   try {

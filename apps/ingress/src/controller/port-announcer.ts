@@ -60,7 +60,8 @@ export class PortAnnouncer implements OnApplicationBootstrap, OnApplicationShutd
     // The announcer publishes again every 10 s, which also repeats a failed write.
     if (this.announcer !== undefined) return void this.publish().catch(onError);
     const replica = { name: this.name, managedBy, description: 'ingress endpoint', publish: () => this.publish() };
-    this.announcer = announceReplica(replica, { ...this.dependencies, signal }).catch(onError);
+    const isReplaced = this.config.succession?.isReplaced;
+    this.announcer = announceReplica(replica, { ...this.dependencies, signal, isReplaced }).catch(onError);
   }
 
   /** One write at a time, so that an older list of ports cannot replace a newer one. */

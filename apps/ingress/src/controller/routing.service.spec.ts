@@ -1,7 +1,9 @@
-import { type EndpointSlice, type Ingress, type IngressClass, resources, type Service } from '#api';
+import { type EndpointSlice, type Ingress, type IngressClass, resources, type Secret, type Service } from '#api';
+import { internalError } from '#machinery';
 import { FakeCluster } from '#testing';
 import { DataPlane } from '../proxy/data-plane';
 import { controllerName } from '../rules/ingress-classes';
+import { selfSigned } from '../testing/certificates';
 import { loopback } from '../testing/proxy-lab';
 import { RoutingService } from './routing.service';
 
@@ -28,9 +30,8 @@ const ingress: Ingress = {
   spec: { ingressClassName: 'nestor', defaultBackend: { service: { name: 'web', port: { number: 80 } } } },
 };
 
-it('uses endpoints that become ready while the first table with their Ingress is applied', async () => {
-  const cluster = new FakeCluster().add(ingressClass, service, slice);
-  const routing = new RoutingService(
+function createRouting(cluster: FakeCluster): RoutingService {
+  return new RoutingService(
     {
       host: loopback,
       httpPort: 0,
@@ -43,6 +44,29 @@ it('uses endpoints that become ready while the first table with their Ingress is
     },
     cluster.dependencies(),
   );
+}
+
+it('opens its ports with the rules and certificates, also if other Secrets are missing or unreadable', async () => {
+  const { certificatePem, keyPem } = await selfSigned([{ type: 'dns', value: 'web.test' }]);
+  const data = { 'tls.crt': btoa(certificatePem), 'tls.key': btoa(keyPem) };
+  const secret: Secret = { apiVersion: 'v1', kind: 'Secret', metadata, type: 'kubernetes.io/tls', data };
+  const tls = ['unreadable', 'missing', 'web'].map((secretName) => ({ secretName, hosts: [`${secretName}.test`] }));
+  const secured: Ingress = { ...ingress, spec: { ...ingress.spec, tls, rules: [{ host: 'web.test' }] } };
+  const cluster = new FakeCluster().add(ingressClass, service, slice, secret, secured);
+  jest.spyOn(cluster.client, 'get').mockRejectedValueOnce(internalError('cannot decrypt'));
+  const apply = jest.spyOn(DataPlane.prototype, 'apply');
+  const routing = createRouting(cluster);
+  await routing.onApplicationBootstrap();
+  const [first] = apply.mock.calls[0]!;
+  apply.mockRestore();
+  await routing.onApplicationShutdown();
+  expect(Object.keys(first.backends)).toContain('http://default/web:80');
+  expect(first.listeners.flatMap(({ certificates = [] }) => certificates)).toMatchObject([{ hosts: ['web.test'] }]);
+});
+
+it('uses endpoints that become ready while the first table with their Ingress is applied', async () => {
+  const cluster = new FakeCluster().add(ingressClass, service, slice);
+  const routing = createRouting(cluster);
   await routing.onApplicationBootstrap();
   await cluster.clock.advance(10);
 

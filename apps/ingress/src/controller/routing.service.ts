@@ -17,7 +17,7 @@ import {
   type Informer,
 } from '#controller';
 import type { UnreachablePeers } from '#host-network';
-import { type DeepReadonly, keyOf, type KubernetesObject, type Timer } from '#machinery';
+import { type DeepReadonly, keyOf, type KubernetesObject, type Timer, unlessAborted } from '#machinery';
 import { serviceNameLabel } from '#network';
 import { createCa } from '#pki';
 import { type IngressConfig } from '../config';
@@ -93,6 +93,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
   private onIngress: (key: string) => void = () => undefined;
   private onStatus: (key: string) => void = () => undefined;
   private onObjects: (objects: RoutedObjects) => void = () => undefined;
+  private onApplied: (failed?: FailedPorts) => void = () => undefined;
   private openPorts: readonly OpenPort[] = [];
   private onPorts: (ports: readonly OpenPort[]) => void = () => undefined;
   private unreachable: UnreachablePeers | undefined;
@@ -176,25 +177,28 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
   async onApplicationBootstrap(): Promise<void> {
     const { config, challenges } = this;
     const dependencies = { ...this.dependencies, answerChallenge: challenges?.answer.bind(challenges) };
-    const { httpPort: http, httpsPort: https, host, drainMs, dataPlane } = config;
+    const { httpPort: http, httpsPort: https, host, drainMs, dataPlane, edge, succession, signal } = config;
     const ports = new Map([
       [httpPort, http],
       [httpsPort, https],
     ]);
     const fallbackCertificate = await createCa('ingress.nestor.local', dependencies.clock.now());
-    // Until the first complete table has been applied, all hosts would get 404.
-    const edge = { ...config.edge, isReady: () => this.reported !== undefined && config.edge?.isReady?.() !== false };
-    this.plane = await createDataPlane(dataPlane, { host, ports, drainMs, fallbackCertificate, edge }, dependencies);
-    const nothing = ingressRules([], this.objects, limits).table;
-    const [failed] = (await this.plane.apply(nothing)).values();
-    if (failed !== undefined) {
-      await this.plane.stop();
-      throw failed;
+    const planeConfig = { host, ports, drainMs, fallbackCertificate, edge, succession };
+    this.plane = await createDataPlane(dataPlane, planeConfig, dependencies);
+    // The first complete table opens the ports. Before it, every host would get a self-signed certificate and 404.
+    const applied = new Promise<FailedPorts | undefined>((resolve) => (this.onApplied = resolve));
+    this.follow();
+    this.beginUpdate();
+    try {
+      const failed = await (signal ? unlessAborted(signal, () => applied) : applied);
+      const error = failed?.get(httpPort) ?? failed?.get(httpsPort);
+      if (error !== undefined) throw error;
+    } catch (error) {
+      await this.onApplicationShutdown();
+      throw error;
     }
     const [actualHttp = http, actualHttps = https] = [httpPort, httpsPort].map((port) => this.plane?.portOf(port));
     config.onListening?.({ httpPort: actualHttp, httpsPort: actualHttps });
-    this.reportPorts(nothing);
-    this.follow();
     if (config.avoidsLostPods) await this.findLostPods();
   }
 
@@ -242,27 +246,31 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
   private schedule(afterMs: number): void {
     this.isStale = true;
     if (this.isStopped || this.updating !== undefined) return;
-    this.timer ??= this.dependencies.clock.setTimer(afterMs, () => {
-      this.timer = undefined;
-      this.isStale = false;
-      this.updating = this.update()
-        .catch((error: unknown) => {
-          this.dependencies.logger.warn({ err: error }, 'cannot update the routing table yet');
-          return retryMs;
-        })
-        .then((wait) => {
-          this.updating = undefined;
-          if (this.isStale || wait !== undefined) this.schedule(wait ?? collectMs);
-        });
-    });
+    this.timer ??= this.dependencies.clock.setTimer(afterMs, () => this.beginUpdate());
   }
 
-  private async update(): Promise<undefined> {
+  private beginUpdate(): void {
+    this.timer?.cancel();
+    this.timer = undefined;
+    this.isStale = false;
+    this.updating = this.update()
+      .catch((error: unknown) => {
+        this.dependencies.logger.warn({ err: error }, 'cannot update the routing table yet');
+        return retryMs;
+      })
+      .then((wait) => {
+        this.updating = undefined;
+        if (this.isStale || wait !== undefined) this.schedule(wait ?? collectMs);
+      });
+  }
+
+  /** Resolves with the time after which the table must be applied again, if it must. */
+  private async update(): Promise<number | undefined> {
     const informers = [this.ingresses, this.classes, this.services, this.slices];
     // Waits for complete caches: hosts whose rules are missing from the table would get 404.
     const synced = Promise.all([...informers.map((informer) => informer.waitFor(0)), this.gateways.synced()]);
     await Promise.race([synced, this.stopped]);
-    if (this.isStopped) return;
+    if (this.isStopped) return undefined;
     const own = new OwnClasses(this.classes.lister.list());
     const ingresses = this.ingresses.lister.list().filter((ingress) => own.include(ingress));
     const cluster = this.gateways.objects();
@@ -295,6 +303,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     this.rules = rules;
     const table = mergeTables(rules.table, this.gatewayRules.table);
     const failed = await this.plane?.apply(this.challenges?.restrict(table) ?? table);
+    this.onApplied(failed);
     this.onObjects({ ingresses, listeners: this.gatewayRules.listeners, objects: this.objects });
     this.reportPorts(table, failed);
     const added = ingresses.filter((ingress) => !this.routes(ingress));
@@ -305,6 +314,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     // The next pass writes the reasons into the status of the Gateways.
     this.failedPorts = new Map([...(failed ?? [])].map(([port, { message }]) => [port, message]));
     if (!deepEqualSemantic([...this.failedPorts], [...failedPorts])) this.schedule(collectMs);
+    return failed?.size && this.config.succession?.hasPredecessor() ? retryMs : undefined;
   }
 
   private reportPorts({ listeners, datagramListeners = [] }: RoutingTable, failed?: FailedPorts): void {

@@ -174,7 +174,7 @@ function virtualServer(server: VirtualServer, numbers: Numbers, options: Configu
   const protocols = `${isTls ? ' ssl' : ''}${isTls && !hasHttp2Directive ? ' http2' : ''}`;
   const identity = certificate === undefined ? 'ssl_reject_handshake on;' : certificateOf(certificate);
   return `server {
-listen ${address}${protocols}${names.length === 0 ? ' default_server' : ''}${isIPv6(host) ? ' ipv6only=off' : ''};
+listen ${address}${protocols}${names.length === 0 ? ` default_server${isIPv6(host) ? ' ipv6only=off' : ''}` : ''};
 server_name ${names.join(' ') || '""'};
 ${hasHttp2Directive ? 'http2 on;' : ''}
 ${isTls ? identity : ''}

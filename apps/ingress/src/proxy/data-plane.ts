@@ -1,4 +1,5 @@
-import { type Clock, groupBy, waitAtMost } from '#machinery';
+import { type Clock, delay, groupBy, waitAtMost } from '#machinery';
+import { type Succession } from '#process';
 import {
   type Certificate,
   type FailedPorts,
@@ -21,7 +22,11 @@ export interface DataPlaneConfig {
   /** How long `stop` waits for current requests. */
   readonly drainMs: number;
   readonly edge?: EdgeOptions;
+  readonly succession?: Succession;
 }
+
+/** When a successor takes the ports, idle connections stay this long, since a request may be on its way. */
+const idleGraceMs = 1_000;
 
 /**
  * Serves HTTP by a routing table. It knows nothing of Kubernetes. A new table applies to all requests that arrive after it, and interrupts
@@ -106,12 +111,15 @@ export class DataPlane {
       fallback: this.fallback,
       onError: (error) => this.dependencies.logger.error({ err: error, port }, 'cannot serve a connection'),
     });
-    await server.listen();
+    // Another program may have the port of a Gateway, which must not hold up the table.
+    const takePort = this.config.ports?.has(port) ? this.config.succession?.takePort : undefined;
+    await (takePort?.(() => server.listen()) ?? server.listen());
     this.ports.set(port, server);
   }
 
   private async drain(servers: readonly PortServer[]): Promise<void> {
-    const drained = Promise.all(servers.map((server) => server.drain()));
+    const grace = this.config.succession?.isReplaced() ? delay(this.clock, idleGraceMs) : undefined;
+    const drained = Promise.all(servers.map((server) => server.drain(grace)));
     await waitAtMost(this.clock, this.config.drainMs, drained);
     for (const server of servers) server.stop();
     await drained;

@@ -134,10 +134,11 @@ export class PortServer implements ConnectionOwner {
     this.http2.serve(socket, origin);
   }
 
-  /** Accepts no new connections and requests. Resolves when the last response has been sent. */
-  async drain(): Promise<void> {
+  /** Accepts no new connections, and closes idle ones after `grace`. Resolves when the last response has been sent. */
+  async drain(grace?: Promise<void>): Promise<void> {
     this.acceptsRequests = false;
     const closed = new Promise<void>((resolve) => this.server.close(() => resolve()));
+    await grace;
     for (const connection of this.connections) connection.drain();
     this.http2.drain();
     await closed;

@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { isServerDirectory, releaseStartupMemory } from '#cluster';
+import { digestVariable, isServerDirectory, releaseStartupMemory, serverDirectory } from '#cluster';
 import { nearestName, nodeNameOf, UserError } from '#machinery';
 import { type Declaration, processSettings, processUser, runProcess } from '#process';
 import { components, electedComponents } from '../../../components';
+import { runLasting } from './run-lasting';
 
 /** Runs components in this process, each with its own identity and its own connection to NATS. Ends the process when they have stopped. */
 export async function runComponents(names: readonly string[], { pki }: { readonly pki?: string }): Promise<void> {
@@ -23,7 +24,8 @@ export async function runComponents(names: readonly string[], { pki }: { readonl
     const env = environmentOf(component, process.env);
     return { component, env: pki === undefined ? env : { ...identityOf(component, pki, env), ...env } };
   });
-  await runProcess(apps);
+  if (pki === undefined || !process.env[digestVariable]) await runProcess(apps);
+  else await runLasting(names.join(), apps, serverDirectory(join(pki, '..', '..')));
   await releaseStartupMemory(new AbortController().signal);
 }
 

@@ -4,8 +4,8 @@ import { delay, systemClock, UserError } from '#machinery';
 import { type Logger } from '#telemetry';
 import { LOGGER } from './local-server';
 
-/** Why a supervisor ends. After `restart` it starts again from the installed files. */
-export type EndReason = 'stop' | 'restart';
+/** Why a supervisor ends. After `restart` it starts again from the installed files. After `exit` something else may start it again. */
+export type EndReason = 'stop' | 'restart' | 'exit';
 
 /** Tells background work when the supervisor stops, and waits for that work before the processes stop. */
 @Injectable()
@@ -17,10 +17,13 @@ export class Lifetime implements OnModuleDestroy {
   end: (reason: EndReason) => void = () => undefined;
   /** Resolves at the first call of `end`. The owner of the application then closes it. */
   readonly ended = new Promise<EndReason>((resolve) => (this.end = resolve));
+  /** Whether it ends with `stop`. Otherwise a single server goes on serving visitors until the next supervisor runs. */
+  isFinal = false;
 
   constructor(@Inject(LOGGER) private readonly logger: Logger) {
     // Each loop and each of its requests listens.
     setMaxListeners(0, this.signal);
+    void this.ended.then((reason) => (this.isFinal = reason === 'stop'));
   }
 
   /** @param loop must resolve soon after `signal` aborts. If it rejects before that, the process exits. */

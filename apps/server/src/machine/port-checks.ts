@@ -40,6 +40,16 @@ export async function withServerPorts<T>(config: ClusterConfig, use: () => Promi
   const ports = clusterPorts(config.options.port);
   for (const [name, port] of Object.entries(healthPorts)) ports.set(port, `the health checks of ${name}`);
   for (const port of ingressPorts(config)) ports.set(port, 'the ingress');
+  return withPorts(ports, use);
+}
+
+/** The running ingress would stop for a successor that then cannot listen. Throws a UserError if a new port is in use. */
+export async function checkIngressPorts(running: ClusterConfig, wanted: ClusterConfig): Promise<void> {
+  const added = ingressPorts(wanted).filter((port) => running.options.ingress && !ingressPorts(running).includes(port));
+  await withPorts(new Map(added.map((port) => [port, 'the ingress'])), () => Promise.resolve());
+}
+
+async function withPorts<T>(ports: ReadonlyMap<number, string>, use: () => Promise<T>): Promise<T> {
   const listeners: Server[] = [];
   try {
     for (const [port, purpose] of ports) {

@@ -1,4 +1,4 @@
-import { nestorProgram } from '#cluster';
+import { nestorProgram, unitRoot } from '#cluster';
 import { tryProgram } from '#host';
 import { errorMessage, UserError } from '#machinery';
 
@@ -10,6 +10,13 @@ export const restartVariable = 'NESTOR_PARENT_RESTARTS';
 export const RESTART_CODE = 75;
 /** Time for the response to leave before the supervisor closes its connections. */
 export const RESTART_DELAY_MS = 100;
+
+/** Whether systemd is stopping the server's unit, and not restarting it. Both send SIGTERM. False if systemd does not tell. */
+export async function isUnitStopping(root: string): Promise<boolean> {
+  if (unitRoot() !== root) return false;
+  const jobs = tryProgram('systemctl', ['list-jobs', 'nestor-server.service'], { limitMs: 5_000 });
+  return jobs.then(({ stdout }) => /\.service +stop /.test(stdout)).catch(() => false);
+}
 
 /** Runs the installed `nestor`, and resolves with its output. Fails with a UserError. */
 export async function runInstalled(args: readonly string[], signal: AbortSignal): Promise<string> {

@@ -53,7 +53,7 @@ export class ServerFencing implements OnApplicationBootstrap {
   async receive(other: Lineage): Promise<Lineage> {
     if (await yieldToNewer(this.local, other)) {
       const removals = this.processes.names().map((name) => this.processes.remove(name));
-      killComponents(process.pid);
+      killComponents(this.local.directory, process.pid);
       this.lifetime.end('restart');
       await Promise.all(removals);
     }

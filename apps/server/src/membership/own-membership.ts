@@ -14,7 +14,7 @@ import { ServerMembers } from './members';
 const PROMOTION_RETRY_MS = 250;
 const REMOVAL_CHECK_MS = 10_000;
 /** The processes that need the gateway. */
-const components = ['dashboard', 'logs', 'ingress', 'node-agent', 'controllers'] as const;
+const components = ['dashboard', 'logs', 'ingress', 'node-agent', 'dns', 'controllers'] as const;
 
 /** Takes this server into and out of the store. */
 @Injectable()

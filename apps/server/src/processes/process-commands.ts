@@ -1,14 +1,19 @@
-import { existsSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import {
+  digestVariable,
   healthPorts,
+  lastingProcesses,
   nestorProgram,
   peerUrl,
   type ProcessName,
   type ServerAddress,
   serverPorts,
   storeUrl,
+  version,
 } from '#cluster';
+import { readOptionalSync } from '#host';
 import { processSettings } from '#process';
 import { lineageOf } from '#volumes/replicated';
 import { components, electedComponents } from '../../../components';
@@ -33,7 +38,7 @@ export function commandOf(
     const argv = ['setpriv', '--pdeathsig', 'TERM', 'nats-server', '--config', file] as const;
     return { argv, env: inheritedVariables(), hasChannel: false };
   }
-  const names = name === 'controllers' ? [...electedComponents().map((one) => one.name), 'dns'] : [name];
+  const names = name === 'controllers' ? electedComponents().map((one) => one.name) : [name];
   const wiring = wiringOf(server, servers);
   const variables = names.flatMap((component) => {
     const prefix = component.toUpperCase().replaceAll('-', '_');
@@ -41,19 +46,32 @@ export function commandOf(
     const own = { ...electionDefaults(component, given), ...wiring[component], ...given };
     return Object.entries(own).map(([setting, text]) => [`${prefix}__${setting}`, text] as const);
   });
+  const settings = {
+    ...sharedVariables(server, servers),
+    ...defaults,
+    HEALTH_ADDRESS: `127.0.0.1:${healthPorts[name]}`,
+    ...Object.fromEntries(variables),
+  };
   return {
     argv: [process.execPath, nestorProgram, 'run', ...names, '--pki', directory.serverPki],
     env: {
       // Each of glibc's arenas keeps freed memory.
       MALLOC_ARENA_MAX: '2',
       ...inheritedVariables(),
-      ...sharedVariables(server, servers),
-      ...defaults,
-      HEALTH_ADDRESS: `127.0.0.1:${healthPorts[name]}`,
-      ...Object.fromEntries(variables),
+      ...settings,
+      ...(lastingProcesses.includes(name) && { [digestVariable]: computeDigest(settings) }),
     },
     hasChannel: true,
   };
+}
+
+/** Covers what a process reads only at its start. Most inherited variables do not count, since systemd changes some at each start. */
+function computeDigest(settings: Variables): string {
+  const inherited = Object.entries(process.env).filter(([name]) => /^NODE_(OPTIONS|EXTRA)|_PROXY$/i.test(name));
+  const files = Object.entries(settings).map(([name, path]) => name.endsWith('_FILE') && readOptionalSync(path));
+  const program = [version, process.version, statSync(nestorProgram, { throwIfNoEntry: false })?.ctimeMs];
+  const inputs = JSON.stringify([program, settings, files, inherited.map(String).sort()]);
+  return createHash('sha256').update(inputs).digest('hex');
 }
 
 /** The settings that all nodes of a cluster must share. */

@@ -1,10 +1,18 @@
 import { join } from 'node:path';
 import { Inject, Injectable } from '@nestjs/common';
-import { healthPorts, type ProcessName } from '#cluster';
+import {
+  digestVariable,
+  findProcess,
+  healthPorts,
+  lastingProcesses,
+  processLogLimits,
+  type ProcessName,
+} from '#cluster';
 import { delay, getOrCreate, systemClock, UserError } from '#machinery';
 import { RotatingLog, type SupervisedProcess } from '#host';
 import { HttpRequestError, sendRequest } from '#http';
 import { type Logger } from '#telemetry';
+import { endSurvivor } from '../machine/kill-components';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
@@ -23,7 +31,7 @@ export interface ProcessStatus {
 
 const READY_MS = 120_000;
 const CHECK_MS = 5_000;
-const logLimits = { maxBytes: 10 << 20, keep: 2 };
+const ADOPTED_CHECK_MS = 1_000;
 
 /** The child processes of a supervisor, with their logs and health checks. */
 @Injectable()
@@ -31,6 +39,8 @@ export class ProcessGroup {
   /** Additional environment variables for the next start of a process. */
   readonly variables = new Map<ProcessName, Readonly<Record<string, string>>>();
   private readonly processes = new Map<ProcessName, SupervisedProcess>();
+  /** The lasting processes that an earlier supervisor has started, each with the timer that notices its exit. */
+  private readonly adopted = new Map<ProcessName, NodeJS.Timeout>();
   private readonly removed = new Set<ProcessName>();
   private readonly logs = new Map<ProcessName, RotatingLog>();
 
@@ -46,10 +56,33 @@ export class ProcessGroup {
     return (Object.keys(healthPorts) as ProcessName[]).filter((name) => this.processes.has(name));
   }
 
+  /** Adopts a lasting process that runs with the current version and settings. */
   start(name: ProcessName): void {
     this.lifetime.signal.throwIfAborted();
     this.removed.delete(name);
-    getOrCreate(this.processes, name, () => this.create(name)).start();
+    const supervised = getOrCreate(this.processes, name, () => this.create(name));
+    if (this.adopted.has(name)) return;
+    const survivor = findProcess(this.local.directory, name);
+    if (!survivor || supervised.pid || survivor.digest !== this.command(name).env[digestVariable])
+      return supervised.start();
+    const restartIfEnded = (): void => {
+      if (findProcess(this.local.directory, name)) return;
+      this.logger.warn(`${name} exited; restarting it`);
+      this.endAdoption(name);
+      supervised.restarts++;
+      supervised.start();
+    };
+    this.adopted.set(name, setInterval(restartIfEnded, ADOPTED_CHECK_MS));
+  }
+
+  /** Replaces an adopted process that does not get ready, so that a restart of the server cures it like any other process. */
+  async replaceIfStuck(name: ProcessName, timeoutMs: number): Promise<void> {
+    if (!this.adopted.has(name)) return;
+    await this.waitUntilReady(name, timeoutMs).catch((err: unknown) => {
+      if (this.lifetime.signal.aborted || !this.endAdoption(name)) return;
+      this.logger.warn({ err }, `replacing ${name}`);
+      this.processes.get(name)?.start();
+    });
   }
 
   /** For the start of the supervisor, during which the server may already be leaving. */
@@ -57,10 +90,11 @@ export class ProcessGroup {
     if (!this.removed.has(name)) this.start(name);
   }
 
-  /** Stops the process, and starts it with its current settings. Resolves when it is ready. */
+  /** Starts the process anew, with its current settings, and resolves when it is ready. A lasting process serves until then. */
   async restart(name: ProcessName): Promise<void> {
-    await this.processes.get(name)?.stop();
-    this.start(name);
+    if (!this.release(name)) await this.processes.get(name)?.stop();
+    this.lifetime.signal.throwIfAborted();
+    getOrCreate(this.processes, name, () => this.create(name)).start();
     await this.waitUntilReady(name);
   }
 
@@ -83,7 +117,12 @@ export class ProcessGroup {
   }
 
   async statusOf(name: ProcessName): Promise<ProcessStatus> {
-    const { pid, restarts = 0, lastExit } = this.processes.get(name) ?? {};
+    const serving = findProcess(this.local.directory, name)?.pid;
+    const { pid: child, restarts = 0, lastExit } = this.processes.get(name) ?? {};
+    const pid = this.adopted.has(name) ? serving : child;
+    // The predecessor would respond to the health check.
+    if (pid && serving && pid !== serving)
+      return { name, pid, restarts, problem: `it has not replaced process ${serving} yet` };
     if (pid !== undefined) return { name, pid, restarts, problem: await checkHealth(name) };
     return { name, restarts, problem: lastExit === undefined ? 'it has not started' : `it exited (${lastExit})` };
   }
@@ -95,7 +134,9 @@ export class ProcessGroup {
 
   /** Unlike `remove`, this lets `startUnlessRemoved` start the process again. */
   async end(name: ProcessName): Promise<void> {
+    this.endAdoption(name);
     await this.processes.get(name)?.stop();
+    await endSurvivor(this.local.directory, name, 'SIGTERM');
     this.processes.delete(name);
   }
 
@@ -105,23 +146,41 @@ export class ProcessGroup {
    */
   async stop(hasPeers: boolean): Promise<void> {
     const base: readonly ProcessName[] = ['gateway', ...(hasPeers ? (['node-agent'] as const) : []), 'nats', 'store'];
-    const others = this.names().filter((name) => !base.includes(name));
+    const kept = hasPeers || this.lifetime.isFinal ? [] : lastingProcesses;
+    for (const name of kept) if (!this.release(name)) await this.processes.get(name)?.stop();
+    const others = (Object.keys(healthPorts) as ProcessName[]).filter((name) => ![...base, ...kept].includes(name));
     await Promise.all(others.map((name) => this.remove(name)));
     for (const name of base) await this.remove(name);
     await Promise.all([...this.logs.values()].map((log) => log.end()));
   }
 
+  /** Stops supervising a lasting process, and leaves it running. False if the process is another one, or has not completed its start. */
+  private release(name: ProcessName): boolean {
+    const supervised = this.processes.get(name);
+    if (this.endAdoption(name)) return true;
+    if (supervised?.pid === undefined || supervised.pid !== findProcess(this.local.directory, name)?.pid) return false;
+    supervised.release();
+    return this.processes.delete(name);
+  }
+
+  /** False if the process was not adopted. */
+  private endAdoption(name: ProcessName): boolean {
+    clearInterval(this.adopted.get(name));
+    return this.adopted.delete(name);
+  }
+
+  private command(name: ProcessName): ProcessCommand {
+    return commandOf(name, this.local, this.servers.current(), this.variables.get(name));
+  }
+
   private create(name: ProcessName): SupervisedProcess {
     const { logger } = this;
     const onError = (error: Error): void => logger.error({ err: error }, `cannot write the log of ${name}`);
-    const log = getOrCreate(
-      this.logs,
-      name,
-      () => new RotatingLog(join(this.local.directory.logs, `${name}.log`), { ...logLimits, onError }),
-    );
-    const command = (): ProcessCommand =>
-      commandOf(name, this.local, this.servers.current(), this.variables.get(name) ?? {});
-    return superviseProcess({ name, command, log, clock: systemClock, logger });
+    const open = () =>
+      new RotatingLog(join(this.local.directory.logs, `${name}.log`), { ...processLogLimits, onError });
+    // Opened at the first line, because an adopted process rotates the file itself.
+    const log = { write: (line: string) => getOrCreate(this.logs, name, open).write(line) };
+    return superviseProcess({ name, command: () => this.command(name), log, clock: systemClock, logger });
   }
 }
 

@@ -3,11 +3,12 @@ import { createInterface } from 'node:readline';
 import { type Clock } from '#machinery';
 import { SupervisedProcess } from '#host';
 import { type Logger } from '#telemetry';
+import { STOP_MS } from '../machine/kill-components';
 
 export interface ProcessCommand {
   readonly argv: readonly [string, ...string[]];
   readonly env: NodeJS.ProcessEnv;
-  /** Gives the process an IPC channel. A process of Nestor stops when it closes, so it never outlives the supervisor. */
+  /** Gives the process an IPC channel. A process of Nestor stops when it closes, unless it is one of `lastingProcesses`. */
   readonly hasChannel: boolean;
 }
 
@@ -51,8 +52,7 @@ export function superviseProcess({ name, command, log, clock, logger }: ServerPr
     explainExit: () => reason,
     onExit: (how, delayMs) => logger.warn(`${name} exited (${how}); restarting it in ${delayMs / 1000} s`),
     backOff: { firstMs: 500, maxMs: 15_000 },
-    // Longer than the default `SHUTDOWN_TIMEOUT`, after which a component ends itself.
-    stopMs: 35_000,
+    stopMs: STOP_MS,
     clock,
   });
 }

@@ -1,5 +1,5 @@
 import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
-import { type ProcessName } from '#cluster';
+import { lastingProcesses, type ProcessName } from '#cluster';
 import { makePrivateDirectory } from '#host';
 import { systemClock, unlessAborted, waitAtMost } from '#machinery';
 import { Lifetime } from '../machine/lifetime';
@@ -52,7 +52,7 @@ export class ServerSupervisor implements OnModuleInit, OnApplicationShutdown {
 
   private required(): ProcessName[] {
     const ingress = this.local.config.options.ingress ? (['ingress'] as const) : [];
-    return ['store', 'nats', 'gateway', 'controllers', 'node-agent', ...ingress];
+    return ['store', 'nats', 'gateway', 'controllers', 'dns', 'node-agent', ...ingress];
   }
 
   private async startProcesses(): Promise<void> {
@@ -71,5 +71,7 @@ export class ServerSupervisor implements OnModuleInit, OnApplicationShutdown {
     await Promise.allSettled([processes.waitUntilReady('gateway', dependencyMs)]);
     for (const name of this.required()) processes.startUnlessRemoved(name);
     this.services.resume();
+    if (!this.local.config.options.ingress) await processes.end('ingress');
+    await Promise.all(lastingProcesses.map((name) => processes.replaceIfStuck(name, dependencyMs)));
   }
 }

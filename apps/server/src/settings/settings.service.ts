@@ -12,6 +12,7 @@ import { checkConfig, ClusterConfig, keys, readConfigFile, readNamedFiles, type 
 import { locationOptionsOf, withLocation } from '../backup/open-location';
 import { LocalServer, readLocalServer, type StatusSection } from '../machine/local-server';
 import { checkOverlay } from '../machine/overlay-checks';
+import { checkIngressPorts } from '../machine/port-checks';
 import { checkVirtualAddress } from '../virtual-address/address-checks';
 import { checkPool, hasPool, removePool } from '../volumes/pool/pool-files';
 import { checkServerSettings } from './check-settings';
@@ -79,6 +80,7 @@ export class SettingsService {
       await checkConfig(config, directory);
       await checkServerSettings(config, 'the new settings');
       await checkOverlay(config, self);
+      await checkIngressPorts(this.local.config, config);
       if ('replicatedVolumes' in change.texts) await checkPool(directory, config.options.replicatedVolumes);
       if ('virtualAddress' in change.texts) checkVirtualAddress(config, self);
       if (Object.keys(change.texts).some((path) => path.startsWith('backup')))

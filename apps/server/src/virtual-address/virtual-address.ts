@@ -1,12 +1,13 @@
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { type ClosableObjectClient, createHttpClient } from '#client';
-import { gatewayTls } from '#cluster';
+import { gatewayTls, UNSUPERVISED_MS } from '#cluster';
 import { announcedAddresses, createRunCommand, tryConnect } from '#host-network';
 import { errorMessage, jsonEquals, systemClock as clock, untilNextPeriod } from '#machinery';
 import { type Logger } from '#telemetry';
 import { virtualAddressTimingProblems } from '../../../composition';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER, type StatusSection } from '../machine/local-server';
+import { ServerList } from '../machine/server-list';
 import { checkHealth } from '../processes/process-group';
 import { virtualAddressProblem } from './address-checks';
 import { AddressHolder } from './address-holder';
@@ -35,6 +36,7 @@ export class VirtualAddress implements OnApplicationBootstrap {
 
   constructor(
     private readonly local: LocalServer,
+    private readonly servers: ServerList,
     private readonly lifetime: Lifetime,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
@@ -76,7 +78,8 @@ export class VirtualAddress implements OnApplicationBootstrap {
     this.holder = new AddressHolder(address, seconds, lease, network);
     await Promise.all([this.followServer(), this.elect(lease), this.hold(this.holder)]);
     try {
-      await network.giveBack(address);
+      const isKept = this.holder.state === 'leased' && this.servers.current().length === 1 && !this.lifetime.isFinal;
+      await (isKept ? network.borrow(address, UNSUPERVISED_MS / 1000) : network.giveBack(address));
       if (this.client !== undefined)
         await lease.release(this.client).catch((error: unknown) => logger.warn({ err: error }, 'lease not released'));
     } finally {

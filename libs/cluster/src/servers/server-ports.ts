@@ -17,6 +17,7 @@ export const healthPorts = {
   nats: 8222,
   gateway: 10_251,
   controllers: 10_257,
+  dns: 10_258,
   'node-agent': 10_248,
   ingress: 10_254,
   logs: 10_252,

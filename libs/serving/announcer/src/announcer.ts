@@ -18,6 +18,8 @@ export interface AnnouncerDependencies extends BaseDependencies {
   readonly client: ObjectClient;
   /** If given, a failing first announcement is retried until the signal aborts, and then rejects. Otherwise it rejects at the first failure. */
   readonly signal?: AbortSignal;
+  /** True at the stop if another process goes on as this replica. The slice and the Lease then stay. */
+  readonly isReplaced?: () => boolean;
 }
 
 const NAMESPACE = 'kube-system';
@@ -94,7 +96,7 @@ class Announcer {
     this.stopping.abort(new Error('stopped'));
     await running;
     try {
-      await this.remove(this.replica.name);
+      if (!this.dependencies.isReplaced?.()) await this.remove(this.replica.name);
     } catch (error) {
       this.dependencies.logger.warn(
         { err: error },

@@ -96,7 +96,7 @@ export async function whileStopped(
   const killing = setInterval(() => {
     const overdueMs = systemClock.monotonic() - stoppedAt - graceMs;
     if (holder === undefined || overdueMs < 0 || !isSameProcess(holder)) return;
-    killComponents(holder.pid, overdueMs > SUPERVISOR_EXIT_MS);
+    killComponents(directory, holder.pid, overdueMs > SUPERVISOR_EXIT_MS);
   }, POLL_MS);
   try {
     if (unitRoot() === directory.root) await systemctl('stop', unitName);

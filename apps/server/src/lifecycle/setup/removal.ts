@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import {
   deletedPrefix,
   inspectDirectory,
+  lastingProcesses,
   purge,
   removeData,
   reportRemaining,
@@ -14,12 +15,14 @@ import { systemClock, UserError } from '#machinery';
 import { holdHostMutex } from '#process';
 import { type Dialog } from '#terminal';
 import { removeFirewall } from '../../firewall/firewall.service';
+import { endSurvivor } from '../../machine/kill-components';
 import { hasPool, poolPaths, readRecords, removePool } from '../../volumes/pool/pool-files';
 import { removeUnit } from './systemd';
 
 /** Stops the supervisor, if it runs. Throws a UserError if it has not stopped after 30 s. */
 export async function stopServer(directory: ServerDirectory): Promise<void> {
   await stopHolder(directory);
+  for (const name of lastingProcesses) await endSurvivor(directory, name, 'SIGKILL');
   // The database outlives a supervisor that was killed. Without a cluster, one in this folder is somebody else's.
   if (!existsSync(directory.postgres) || !existsSync(directory.clusterFile)) return;
   const { endLocalServer } = await import('#postgres');
