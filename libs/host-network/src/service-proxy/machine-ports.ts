@@ -108,7 +108,7 @@ export class MachinePorts {
       const { address = '', port, isHostPort } = claim;
       const holders = isHostPort || address === '' || machineIps.has(address) ? this.findHolders(claim, listeners) : [];
       if (holders.length === 0 && (isHostPort || !cidrs.some((cidr) => isInCidr(address, cidr)))) continue;
-      this.report(claim);
+      if (isHostPort || !this.isOwnListener(claim)) this.report(claim);
       const held = holders.flatMap((holder) => holder.address ?? local.filter((ip) => machineIps.has(ip)));
       if (isHostPort) keptSockets.push(...held.map((ip) => ({ address: ip, port })));
       else this.refused.add(`${address} ${port}`);
@@ -118,14 +118,25 @@ export class MachinePorts {
     this.guard = { keptSockets, members: members && { ...members, sources: [...members.sources, ...memberIps] } };
   }
 
+  private listPods(): DeepReadonly<Pod>[] {
+    return this.pods.flatMap(({ lister }) => lister.list()).filter((pod) => !isPodTerminal(pod));
+  }
+
   private listClaims(): Claim[] {
-    const pods = this.pods.flatMap(({ lister }) => lister.list()).filter((pod) => this.isTranslated(pod));
+    const pods = this.listPods().filter((pod) => this.isTranslated(pod));
     return [...this.services.lister.list().flatMap(serviceClaims), ...pods.flatMap(hostPortClaims)];
   }
 
   /** Whether rules forward the pod's host ports. Otherwise a listener on them may be the pod's own. */
   private isTranslated(pod: DeepReadonly<Pod>): boolean {
-    return !this.config.runtimeBindsPorts && pod.spec?.hostNetwork !== true && !isPodTerminal(pod);
+    return !this.config.runtimeBindsPorts && pod.spec?.hostNetwork !== true;
+  }
+
+  /** A Service in front of a pod that listens on the machine loses nothing: that pod gets the traffic directly. */
+  private isOwnListener({ object, port }: Claim): boolean {
+    return this.listPods()
+      .filter((pod) => pod.metadata?.namespace === object.metadata?.namespace && pod.spec?.hostNetwork)
+      .some((pod) => hostPortClaims(pod).some((claim) => claim.port === port));
   }
 
   private remember(sockets: readonly MachineSocket[], claimedPorts: ReadonlySet<string>): MachineSocket[] {
