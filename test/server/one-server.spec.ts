@@ -61,7 +61,7 @@ describeWith(
     });
 
     it('reports a firewall that has been removed', async () => {
-      const status = await lab.sh('host1', 'nft delete table inet nestor-firewall; nestor status || true');
+      const status = await lab.sh('host1', 'nft delete table inet nestor-firewall; nestor status 2>&1 || true');
       expect(status).toMatch(/firewall.* (is|was) gone/);
     });
 

@@ -44,7 +44,9 @@ export class FirewallService implements OnModuleInit {
       const nextStep = 'run nestor server config set firewall=true, or firewall=false to do without';
       return { lines: [], problems: isGone ? ['the firewall that was loaded by hand is gone'] : [], nextStep };
     }
-    const problem = this.error ?? ((await this.tables.isCurrent(firewallTable)) ? undefined : 'the firewall is gone');
+    // One check can fall into an update, which changes the stamp.
+    const isLoaded = (await this.tables.isCurrent(firewallTable)) || (await this.tables.isCurrent(firewallTable));
+    const problem = this.error ?? (isLoaded ? undefined : 'the firewall is gone');
     const nextStep = `wait ${CHECK_MS / 1000} s for the next attempt to load it, then run journalctl -u nestor-server there`;
     return problem === undefined
       ? { lines: [this.summary], problems: [] }
