@@ -108,6 +108,13 @@ describe('the default profile', () => {
       expect(respond(name)).toBe(refused(1));
     },
   );
+  test.each(['cachestat', 'statmount', 'getxattrat', 'uretprobe'])('allows the newer call %s', (name) => {
+    expect(respond(name)).toBe(allowed);
+  });
+  test('refuses sockets of AF_ALG and AF_VSOCK, whatever the upper half of the argument is', () => {
+    const families = [2n, 37n, 38n, 39n, 40n, 44n, 2n ** 32n + 38n, 2n ** 32n + 40n];
+    expect(families.filter((family) => respond('socket', family) === allowed)).toEqual([2n, 37n, 39n, 44n]);
+  });
   test('refuses to create namespaces with clone and clone3', () => {
     expect(respond('clone', 0x11n)).toBe(allowed);
     expect(respond('clone', 0x1000_0011n)).toBe(refused(1));

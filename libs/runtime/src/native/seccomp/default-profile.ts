@@ -2,7 +2,7 @@ import { type SeccompArgument, type SeccompProfile, type SeccompRule } from './s
 
 /**
  * The system calls that every container may make, including 32-bit ones. Without io_uring, like Docker since 25 and containerd
- * since 2.
+ * since 2. Like Docker, with socketcall: 32-bit x86 programs need it, although a filter cannot see the address family in it.
  */
 const unconditional = words(`
 _llseek _newselect accept accept4 access adjtimex alarm arch_prctl bind brk capget capset chdir chmod chown chown32 clock_adjtime
@@ -33,6 +33,8 @@ socketpair splice stat stat64 statfs statfs64 statx symlink symlinkat sync sync_
 timer_create timer_delete timer_getoverrun timer_gettime timer_gettime64 timer_settime timer_settime64 timerfd_create timerfd_gettime
 timerfd_gettime64 timerfd_settime timerfd_settime64 times tkill truncate truncate64 ugetrlimit umask uname unlink unlinkat utime utimensat
 utimensat_time64 utimes vfork vmsplice wait4 waitid waitpid write writev
+arm_fadvise64_64 arm_sync_file_range breakpoint cacheflush cachestat getxattrat listmount listxattrat removexattrat set_tls setxattrat
+statmount uretprobe
 `);
 
 /** The system calls that a capability allows in addition. */
@@ -41,7 +43,8 @@ const byCapability: Readonly<Record<string, string>> = {
   CAP_DAC_READ_SEARCH: 'open_by_handle_at',
   CAP_PERFMON: 'perf_event_open',
   CAP_SYS_ADMIN: `bpf clone clone3 fanotify_init fsconfig fsmount fsopen fspick lookup_dcookie mount mount_setattr move_mount open_tree
-    perf_event_open quotactl quotactl_fd setdomainname sethostname setns syslog umount umount2 unshare`,
+    perf_event_open quotactl quotactl_fd setdomainname sethostname setns syslog umount umount2 unshare lsm_get_self_attr lsm_list_modules
+    lsm_set_self_attr`,
   CAP_SYS_BOOT: 'reboot',
   CAP_SYS_CHROOT: 'chroot',
   CAP_SYS_MODULE: 'delete_module init_module finit_module',
@@ -56,7 +59,9 @@ const byCapability: Readonly<Record<string, string>> = {
 
 /** CLONE_NEWNS, NEWCGROUP, NEWUTS, NEWIPC, NEWUSER, NEWPID, NEWNET (sched.h). */
 const newNamespaces = 0x7e02_0000;
-const AF_VSOCK = 40;
+const AF_ALG = 38;
+/** The later families except AF_VSOCK (40). A rule "above 40" would compare 64 bits, of which the kernel ignores the upper half. */
+const familiesAboveAlg = [39, 41, 42, 43, 44, 45];
 /**
  * The allowed arguments of personality(2): PER_LINUX and PER_LINUX32, each also with UNAME26, and the query of the current value.
  */
@@ -78,7 +83,8 @@ export function defaultProfile(capabilities: readonly string[]): SeccompProfile 
     syscalls: [
       allow(unconditional),
       ...capabilities.flatMap((name) => (byCapability[name] === undefined ? [] : [allow(words(byCapability[name]))])),
-      allow(['socket'], { index: 0, value: AF_VSOCK, op: 'SCMP_CMP_NE' }),
+      allow(['socket'], { index: 0, value: AF_ALG, op: 'SCMP_CMP_LT' }),
+      ...familiesAboveAlg.map((value) => allow(['socket'], { index: 0, value, op: 'SCMP_CMP_EQ' })),
       ...personalities.map((value) => allow(['personality'], { index: 0, value, op: 'SCMP_CMP_EQ' })),
       ...(mayAdminister
         ? []

@@ -54,7 +54,7 @@ process_madvise 440 440, epoll_pwait2 441 441, mount_setattr 442 442, quotactl_f
 landlock_add_rule 445 445, landlock_restrict_self 446 446, memfd_secret 447 447, process_mrelease 448 448, futex_waitv 449 449,
 set_mempolicy_home_node 450 450, cachestat 451 451, fchmodat2 452 452, map_shadow_stack 453 453, futex_wake 454 454, futex_wait 455 455,
 futex_requeue 456 456, statmount 457 457, listmount 458 458, lsm_get_self_attr 459 459, lsm_set_self_attr 460 460, lsm_list_modules 461 461,
-mseal 462 462, sync_file_range2 - 84
+mseal 462 462, setxattrat 463 463, getxattrat 464 464, listxattrat 465 465, removexattrat 466 466, uretprobe 335 -, sync_file_range2 - 84
 `;
 
 export type SyscallNumbers = ReadonlyMap<string, number>;
