@@ -2,6 +2,7 @@ import { type Hash } from 'node:crypto';
 import fs from 'node:fs/promises';
 import { type BlobStore } from './content/blob-store';
 import { hashFor } from './content/digest';
+import { guardFreeSpace, NoSpaceError } from './content/free-space';
 import { readBlob } from './layers/decompress';
 import { type Descriptor } from './registry/manifest';
 import { type BlobStream, type RegistryClient, type Source } from './registry/registry-client';
@@ -11,8 +12,8 @@ import { withRetries } from './registry/retry';
 
 /**
  * Downloads a blob into the store, and checks its size and digest. Resolves with its path. Resumes the partial download of an
- * earlier attempt, even of another process. After a network error the partial download is kept; if the content is wrong, it is
- * removed.
+ * earlier attempt, even of another process. After a network error the partial download is kept; if the content is wrong or does
+ * not fit, it is removed.
  */
 export async function download(
   client: RegistryClient,
@@ -24,9 +25,9 @@ export async function download(
 ): Promise<string> {
   const partial = await blobs.claimPartial(digest);
   const file = await fs.open(partial, 'a+', 0o600);
-  let isWrong = false;
+  let isUseless = false;
   try {
-    const state = await resume(partial, file, digest, size);
+    const state = { ...(await resume(partial, file, digest, size)), checkSpace: guardFreeSpace(partial) };
     const startedAt = state.length;
     let reached = state.length;
     const hasProgressed = (): boolean => {
@@ -41,7 +42,7 @@ export async function download(
     );
     const found = `${digest.slice(0, digest.indexOf(':'))}:${state.hash.digest('hex')}`;
     if (state.length !== size || found !== digest) {
-      isWrong = true;
+      isUseless = true;
       const origin = startedAt > 0 ? ', some of it from an earlier attempt' : '';
       throw new ContentError(`unexpected commit digest ${found}, expected ${digest}${origin}: failed precondition`);
     }
@@ -49,11 +50,11 @@ export async function download(
     await blobs.adopt(partial, digest);
     return blobs.path(digest);
   } catch (error) {
-    isWrong ||= error instanceof ContentError;
+    isUseless ||= error instanceof ContentError || error instanceof NoSpaceError;
     throw error;
   } finally {
     await file.close();
-    if (isWrong) await fs.rm(partial, { force: true });
+    if (isUseless) await fs.rm(partial, { force: true });
     else await blobs.releasePartial(partial, digest);
   }
 }
@@ -61,9 +62,10 @@ export async function download(
 interface State {
   length: number;
   hash: Hash;
+  readonly checkSpace: (bytes: number) => Promise<void>;
 }
 
-async function resume(partial: string, file: fs.FileHandle, digest: string, size: number): Promise<State> {
+async function resume(partial: string, file: fs.FileHandle, digest: string, size: number) {
   const { size: length } = await file.stat();
   if (length > size) {
     await file.truncate(0);
@@ -91,6 +93,7 @@ async function fetchRest(
     for await (const chunk of body as AsyncIterable<Buffer>) {
       if (state.length + chunk.length > size)
         throw new ContentError(`the blob ${digest} is larger than the ${size} bytes it should have`);
+      await state.checkSpace(chunk.length);
       await file.appendFile(chunk);
       state.hash.update(chunk);
       state.length += chunk.length;
@@ -99,7 +102,9 @@ async function fetchRest(
   } catch (error) {
     signal.throwIfAborted();
     const isLocal = error instanceof ContentError || (error as NodeJS.ErrnoException).syscall === 'write';
-    throw isLocal ? error : new RegistryError(`failed to read the blob ${digest}: ${messageOf(error)}`);
+    throw isLocal || error instanceof NoSpaceError
+      ? error
+      : new RegistryError(`failed to read the blob ${digest}: ${messageOf(error)}`);
   }
   if (state.length < size) throw new RegistryError(`the blob ${digest} ended after ${state.length} of ${size} bytes`);
 }

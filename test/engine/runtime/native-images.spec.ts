@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -97,6 +97,25 @@ describeWith(['root', 'ip', 'nft'], 'images on the native runtime', () => {
       execFileSync('mount', ['-o', 'remount,size=30m', disk]);
       await store.pull(big);
       expect(await store.list()).toHaveLength(1);
+    } finally {
+      await store.close();
+      execFileSync('umount', ['-l', disk]);
+    }
+  });
+
+  test.each([
+    ['download', () => randomBytes(38 * mib)],
+    ['unpacked layer', () => randomBytes(19 * mib)],
+  ])('a pull stops before its %s takes the last tenth of the disk, and frees the space', async (_, content) => {
+    const disk = mkdtempSync(join(home, 'disk-'));
+    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=40m', 'small', disk]);
+    const common = { clock: systemClock, random: Math.random, logger: silentLogger(), mutex: withHostMutex };
+    const store = await ImageStore.open({ directory: disk, isDurable: false, ...common });
+    try {
+      registry.put('huge', 'v1', await makeImage([[{ name: 'huge', content: content() }]]));
+      await expect(store.pull(`${registry.host}/huge:v1`)).rejects.toThrow('would leave less than 4.0 MiB');
+      const { bavail, bsize } = statfsSync(disk);
+      expect(bavail * bsize).toBeGreaterThan(39 * mib);
     } finally {
       await store.close();
       execFileSync('umount', ['-l', disk]);

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { Semaphore } from '#machinery';
 import { ignoreCodes, ignoreMissing, readOptional, removeDirectory, runProgram } from '#host';
 import { type Logger } from '#telemetry';
+import { NoSpaceError } from '../content/free-space';
 import { isOwned, ownerSuffix } from '../content/owner';
 import { type ImageLimits } from '../options';
 import { ContentError } from '../registry/registry-error';
@@ -30,7 +31,7 @@ export interface ChainLayer {
   readonly diffId: string;
   /** Fetches the layer's archive. Called only if the unpacked layer is missing. */
   archive(signal: AbortSignal, progress: (progress: LayerProgress) => void): Promise<{ path: string; size: number }>;
-  /** Removes the archive. Called if it is damaged, so that the next attempt fetches it again. */
+  /** Removes the archive. Called if it is damaged or its layer does not fit. The next attempt fetches it again. */
   reject?(): Promise<void>;
 }
 
@@ -204,7 +205,7 @@ export class LayerStore {
         return { writer, bytes };
       } catch (error) {
         await writer.abandon();
-        if (isDamage(error)) await layer.reject?.();
+        if (isDamage(error) || error instanceof NoSpaceError) await layer.reject?.();
         throw error;
       }
     });

@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import { dirname } from 'node:path';
+import { guardFreeSpace } from '../content/free-space';
 import { type ImageLimits } from '../options';
 import { readTar } from '../tar/tar-reader';
 import { counted, decompress, readBlob } from './decompress';
@@ -24,11 +26,13 @@ export interface UnpackOptions {
 export async function unpack(path: string, writer: LayerWriter, options: UnpackOptions): Promise<Unpacked> {
   const { limits, signal, progress } = options;
   const hash = createHash('sha256');
+  const checkSpace = guardFreeSpace(dirname(path));
   let unpacked = 0;
   async function* hashed(): AsyncGenerator<Buffer> {
     for await (const chunk of decompress(counted(readBlob(path, signal), progress))) {
       unpacked += chunk.length;
       if (unpacked > limits.layerBytes) throw tooLarge(limits);
+      await checkSpace(chunk.length);
       hash.update(chunk);
       yield chunk;
     }
