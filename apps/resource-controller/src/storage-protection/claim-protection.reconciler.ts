@@ -23,7 +23,10 @@ export class ClaimProtectionReconciler implements Reconciler<PersistentVolumeCla
     @InjectLister(resources.pods) private readonly pods: Lister<Pod>,
     @InjectWatches() watches: Watches,
   ) {
-    watches.mapped(resources.pods, (pod) => claimsOf(pod).map((name) => formatKey(pod.metadata.namespace ?? '', name)));
+    // Without the status, so that the end of a pod also wakes the claims of its ephemeral volumes.
+    watches.mapped(resources.pods, ({ metadata, spec }) =>
+      claimsOf({ metadata, spec }).map((name) => formatKey(metadata.namespace ?? '', name)),
+    );
   }
 
   async reconcile(claim: Stored<PersistentVolumeClaim>): Promise<void> {
