@@ -2,6 +2,7 @@
 export { volumeAnnotations } from './src/annotations';
 export { attachmentName, isAttachmentOf, uniqueVolumeName } from './src/attachments';
 export { referenceTo, volumeBoundTo } from './src/bind-volume';
+export { areWritersStopped, type ClaimDiskState } from './src/local-path';
 export { localPath, type LocalRequest, type RemovalState, requestAnnotation } from './src/local-path';
 export {
   type ClaimIdentity,

@@ -1,7 +1,7 @@
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type EventRecorder, InjectClient, type Lister, InjectLister, InjectRecorder, Reconciler } from '#controller';
-import { type Stored, compareQuantities, parseQuantity } from '#machinery';
+import { type Stored, compareQuantities, parseQuantity, withoutCondition } from '#machinery';
 import { localPath } from '#volumes';
 import { isLocalVolume } from './local-path/local-volume';
 import { type VolumeView } from './volume-binder';
@@ -38,7 +38,9 @@ export class ExpandReconciler implements Reconciler<PersistentVolumeClaim> {
     if (isSmaller(volume.spec?.capacity?.storage, capacity.storage)) {
       await client.update(resources.persistentVolumes, { ...volume, spec: { ...volume.spec, capacity } });
     }
-    const next = { ...claim, status: { ...claim.status, capacity } };
+    // The node sets the condition again if the files still do not fit.
+    const conditions = claim.status?.conditions && withoutCondition(claim.status, localPath.condition);
+    const next = { ...claim, status: { ...claim.status, capacity, conditions } };
     await client.update(resources.persistentVolumeClaims, next, { subresource: 'status' });
     this.localRecorder.event(claim, 'Normal', 'VolumeResizeSuccessful', 'Resize volume succeeded');
   }

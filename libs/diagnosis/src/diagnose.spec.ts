@@ -203,6 +203,11 @@ it.each([
     node('True', { taints: [{ key: 'gpu', effect: 'NoSchedule' }] }),
     'taint-not-tolerated',
   ],
+  [
+    '1 node(s) had untolerated taint(s)',
+    node('True', { taints: [{ key: 'node.kubernetes.io/disk-pressure', effect: 'NoSchedule' }] }),
+    'nodes-refuse-pods',
+  ],
   ['1 node(s) were unschedulable', node('True', { unschedulable: true }), 'nodes-cordoned'],
   [
     '1 node(s) had untolerated taint(s)',
@@ -491,4 +496,16 @@ describe('what a node lacks', () => {
     const pending: Pod = { ...pod({}), status: { phase: 'Pending' } };
     expect(idsIn([pending, event(reason, message)])).toEqual([id]);
   });
+});
+
+it('names the claim that has stopped a pod to a user who cannot read nodes', () => {
+  const conditions = [{ type: 'nestor.dev/DiskUsage', status: 'True', reason: 'StoppedBeyondSize' }];
+  const metadata = { namespace: 'shop', name: 'data' };
+  const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, status: { phase: 'Bound', conditions } };
+  const evicted = { ...pod({}), status: { phase: 'Failed', reason: 'Evicted' } };
+  evicted.spec!.volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+  const listed = neededResources.filter(({ kind }) => kind !== 'Node' && kind !== 'PersistentVolume');
+  expect(diagnose({ objects: [claim, evicted], listed, logs: [], now })).toMatchObject([
+    { id: 'claim-beyond-size', severity: 'critical', affected: [{ name: 'web' }] },
+  ]);
 });

@@ -8,6 +8,8 @@ export const localPath = {
   removal: 'remove.local-path.nestor.dev/',
   /** Annotation of a Node: its `LocalRecords`, as JSON. */
   records: 'nestor.dev/local-path-records',
+  /** Condition of a claim that takes too much of its node's disk. The reason is a `ClaimDiskState`. */
+  condition: 'nestor.dev/DiskUsage',
   /** The volume stays until its directory is removed, also if a user deletes it. */
   finalizer: 'external-provisioner.volume.kubernetes.io/finalizer',
 } as const;
@@ -27,4 +29,11 @@ export type LocalRequest = 'release' | 'retain' | 'restore' | 'expire' | 'discar
 
 export function requestAnnotation(request: LocalRequest, volume: string): string {
   return `${request}.local-path.nestor.dev/${volume}`;
+}
+
+export type ClaimDiskState = 'BeyondSize' | 'StoppedBeyondSize' | 'StoppedOnFullDisk';
+
+/** @param reason of a claim's condition `localPath.condition` */
+export function areWritersStopped(reason: string | undefined): boolean {
+  return reason === 'StoppedBeyondSize' || reason === 'StoppedOnFullDisk';
 }

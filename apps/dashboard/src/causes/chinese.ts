@@ -113,6 +113,14 @@ export const chinese: Catalogue = {
       summary: '复制卷存在问题：{problem}。',
       nextStep: '您或管理员可以执行：{step}。',
     },
+    'claim-beyond-size': {
+      summary: '此 PVC 的数据超过了其容量。磁盘将满时，向其写入的 Pod 会被停止。',
+      nextStep: '请用 kubectl edit pvc {name} -n {namespace} 扩容，或删除文件。没有控制器的 Pod 仍可挂载它。',
+    },
+    'claim-fills-disk': {
+      summary: '此 PVC 占满了节点的磁盘，因此向其写入的 Pod 已被停止。',
+      nextStep: '请删除文件或扩大磁盘。没有控制器的 Pod 仍可挂载此 PVC。',
+    },
     'volume-node-missing': {
       summary: '卷位于节点 {node}，而该节点不在集群中。',
       nextStep: '请恢复该机器，或从备份还原申领，或删除申领以从空卷开始。',
@@ -187,6 +195,10 @@ export const chinese: Catalogue = {
     'nodes-cordoned': {
       summary: '无法调度 Pod：合适的节点均已被封锁。',
       nextStep: '请对某个节点运行 kubectl uncordon。',
+    },
+    'nodes-refuse-pods': {
+      summary: 'Pod 无法调度：节点磁盘空间或内存不足、已宕机，或已预留给其他 Pod。',
+      nextStep: '请管理员运行 nestor why --all-namespaces 以查明原因。',
     },
     'taint-not-tolerated': {
       summary: '无法调度 Pod：它不容忍污点 {taint}。',
@@ -783,6 +795,10 @@ export const chinese: Catalogue = {
     'storage-limit-exceeded': {
       summary: 'Pod 已被驱逐：超出了临时存储的限制。',
       nextStep: '请提高 ephemeral-storage 限制或 emptyDir 的 sizeLimit，或改为写入持久卷。',
+    },
+    'pod-fills-disk': {
+      summary: 'Pod 正在等待，因为它所替换的 Pod 占满了节点的磁盘。',
+      nextStep: '请减少写入，或为其提供足够大的 PVC。',
     },
     'pod-evicted': {
       summary: 'Pod 因所在节点资源不足而被驱逐。',

@@ -110,6 +110,7 @@ describe('PressureEvictor', () => {
     const clock = new FakeClock();
     const steps: string[] = [];
     const sizes = new Map([
+      [podWith('tiny', { priority: -1 }), 1],
       [podWith('small'), 10],
       [podWith('large'), 30],
       [podWith('critical', { priority: 2e9 }), 500],
@@ -117,6 +118,7 @@ describe('PressureEvictor', () => {
     const pressure = new NodePressure({ eviction: policyOf() });
     const meter = stub<ResourceMeter>({
       observe: () => Promise.resolve(disk(free * Mi)),
+      diskLevels: () => Promise.resolve([]),
       consumers: (pods) =>
         Promise.resolve(
           pods.map((one) => {
@@ -147,6 +149,7 @@ describe('PressureEvictor', () => {
       meter,
       pods,
       stub({ makeRoom: () => Promise.resolve() }),
+      stub({ check: () => Promise.resolve(), hasStoppedFillers: false, running: undefined }),
     );
     evictor.onApplicationBootstrap();
     await clock.advance(60_000);
@@ -167,7 +170,7 @@ describe('PressureEvictor', () => {
     ]);
   });
 
-  it('never evicts a critical pod', async () => {
+  it('never evicts a critical pod, or a pod that frees next to nothing', async () => {
     const steps = await stepsWith({ free: 0, garbage: 0 });
     expect(steps.map((step) => step.split(' ')[0])).toEqual(['DiskPressure', 'large', 'small']);
   });

@@ -48,16 +48,18 @@ export class NodePressure {
 
   /**
    * @param now milliseconds of a monotonic clock
+   * @param diskShare the part of the disk thresholds that applies
    * @returns the most urgent shortage for which resources must be reclaimed
    */
-  update(observations: Observations, now: number): Shortage | undefined {
+  update(observations: Observations, now: number, diskShare = 1): Shortage | undefined {
     for (const [condition, at] of this.lastSeen) {
       if (now - at >= this.policy.transitionMs) this.lastSeen.delete(condition);
     }
     const shortages: Shortage[] = [];
     for (const threshold of this.policy.thresholds) {
       const observation = observations[threshold.signal];
-      if (observation === undefined || !this.isMet(threshold, observation)) {
+      const share = signals[threshold.signal].condition === 'DiskPressure' ? diskShare : 1;
+      if (observation === undefined || observation.available >= share * this.limitOf(threshold, observation)) {
         this.metSince.delete(threshold);
         continue;
       }
@@ -68,6 +70,11 @@ export class NodePressure {
     }
     this.due = shortages.map(({ threshold }) => threshold);
     return shortages[0];
+  }
+
+  /** Lets the next update end a condition without the transition period. */
+  skipTransition(condition: PressureCondition): void {
+    if (this.lastSeen.has(condition)) this.lastSeen.set(condition, -Infinity);
   }
 
   /** Why a new pod is rejected. Memory pressure alone only keeps out BestEffort pods that do not tolerate it. */
@@ -81,9 +88,9 @@ export class NodePressure {
     return { reason: 'Evicted', message: `The node had condition: [${conditions.join(' ')}]. ` };
   }
 
-  private isMet(threshold: Threshold, { available, capacity }: Observation): boolean {
+  private limitOf(threshold: Threshold, { capacity }: Observation): number {
     const { amount, minimumReclaim } = threshold;
     const isReclaiming = minimumReclaim !== undefined && this.due.includes(threshold);
-    return available < resolveAmount(amount, capacity) + (isReclaiming ? resolveAmount(minimumReclaim, capacity) : 0);
+    return resolveAmount(amount, capacity) + (isReclaiming ? resolveAmount(minimumReclaim, capacity) : 0);
   }
 }

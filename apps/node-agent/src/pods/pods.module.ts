@@ -7,6 +7,7 @@ import { NodeModule } from '../node/node.module';
 import { ProbesModule } from '../probes/probes.module';
 import { VolumesModule } from '../volumes/volumes.module';
 import { AllocatableEnforcer } from './eviction/allocatable-enforcer';
+import { ClaimEvictor } from './eviction/claim-evictor';
 import { PodEvictor } from './eviction/pod-evictor';
 import { PressureEvictor } from './eviction/pressure-evictor';
 import { ResourceMeter } from './eviction/resource-meter';
@@ -41,6 +42,7 @@ import { StatusWriter } from './worker/status-writer';
     StatusWriter,
     NodeWatcher,
     PodEvictor,
+    ClaimEvictor,
     StorageEvictor,
     PressureEvictor,
     ResourceMeter,

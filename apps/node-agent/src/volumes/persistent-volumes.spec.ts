@@ -62,7 +62,7 @@ describe('volumes of claims', () => {
     const refusal = 'volume uses the ReadWriteOncePod access mode and is already in use by another pod';
     await expect(setUp('b')).rejects.toThrow(refusal);
     await volumes.release('a');
-    expect(await setUp('b')).toEqual({ hostPath: root, isReadOnly: false });
+    expect(await setUp('b')).toEqual({ hostPath: root, isReadOnly: false, isStatic: true });
   });
 
   it('removes the emptyDir of a pod that has ended', async () => {

@@ -1,15 +1,15 @@
 import path from 'node:path';
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
-import { type DeepReadonly, ignoring } from '#machinery';
-import { claimIdentity, isClaimOf, localPath, volumeAnnotations } from '#volumes';
-import { containersOf, type PodObject } from '../pod-model/pod-containers';
+import { controllerOf, type DeepReadonly, findCondition, ignoring } from '#machinery';
+import { areWritersStopped, claimIdentity, isClaimOf, localPath, volumeAnnotations } from '#volumes';
+import { containersOf, isCriticalPod, type PodObject } from '../pod-model/pod-containers';
 import { persistentCsiVolume } from './csi/volume-request';
 import { reserveVolume } from './exclusive-use';
 import { applyFsGroup } from './fs-group';
 import { checkHostPath, setUpHostPath, visiblePath } from './host-path';
 import { locateLocalVolume } from './local-volumes';
 import { mountNfs } from './nfs';
-import { type MountedVolume, type VolumeContext, type VolumePlugin, type VolumeServices } from './volume';
+import { mayWrite, type MountedVolume, type VolumeContext, type VolumePlugin, type VolumeServices } from './volume';
 
 type Volume = DeepReadonly<PersistentVolume>;
 type Claim = DeepReadonly<PersistentVolumeClaim>;
@@ -35,6 +35,7 @@ export function persistentVolumeClaim(services: VolumeServices): VolumePlugin {
         throw new Error(`error processing PVC ${namespace}/${claimName}: PVC is being deleted`);
       }
       checkVolumeMode(context, claim);
+      checkDiskUsage(context, claim);
       const volume = await services.client.get(resources.persistentVolumes, { namespace: '', name });
       const modes = volume.spec?.accessModes ?? [];
       if (modes.length === 1 && modes[0] === 'ReadWriteOncePod') await reserveVolume(context.podDirectory, name);
@@ -63,6 +64,13 @@ function hasStarted({ status }: PodObject): boolean {
 
 function isReadOnly({ volume }: VolumeContext): boolean {
   return volume.persistentVolumeClaim?.readOnly === true;
+}
+
+/** The replacement of an evicted writer waits. A pod without a controller may start, so that somebody can delete files. */
+function checkDiskUsage({ pod, volume }: VolumeContext, { status }: Claim): void {
+  const { reason, message } = findCondition(status, localPath.condition) ?? {};
+  const isExempt = controllerOf(pod) === undefined || isCriticalPod(pod) || !mayWrite(pod, volume);
+  if (areWritersStopped(reason) && !isExempt) throw new Error(`${message} nestor why shows what to do.`);
 }
 
 /** A volume is either a file system or a block device, and containers must use it as such. */
@@ -98,7 +106,7 @@ async function mountVolume(
     if (request.expandTo !== undefined) await reportExpansion(services, context.pod, claim, volume);
     return mounted;
   }
-  if (hostPath !== undefined) return setUpHostPath(hostPath, services.hostRoot);
+  if (hostPath !== undefined) return { ...(await setUpHostPath(hostPath, services.hostRoot)), isStatic: true };
   if (nfs !== undefined) return mountNfs(services, context.podDirectory, name, nfs, mountOptions);
   if (local === undefined)
     throw new Error(`the volume type of persistent volume ${name} is not supported by this node`);
@@ -113,7 +121,7 @@ async function mountVolume(
     const changePolicy = context.pod.spec?.securityContext?.fsGroupChangePolicy;
     await applyFsGroup(await visiblePath(directory, services.hostRoot), context.pod, { changePolicy });
   }
-  return { ...mounted, isLocal: true, verify: check };
+  return { ...mounted, isLocal: true, isStatic: !isProvisioned, verify: check };
 }
 
 /** Completes the expansion that an external controller has begun. */

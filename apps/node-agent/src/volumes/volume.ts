@@ -35,6 +35,11 @@ export function withoutUnusedVolumes(pod: PodObject): PodObject {
   return { ...pod, spec: { ...pod.spec, volumes } };
 }
 
+export function mayWrite(pod: PodObject, { name, persistentVolumeClaim }: VolumeSpec): boolean {
+  const mounts = containersOf(pod).flatMap(({ spec }) => spec.volumeMounts ?? []);
+  return !persistentVolumeClaim?.readOnly && mounts.some((one) => one.name === name && !one.readOnly);
+}
+
 /** A volume that can be mounted into containers. */
 export interface MountedVolume {
   readonly hostPath: string;
@@ -53,6 +58,8 @@ export interface MountedVolume {
   readonly refreshAt?: number;
   /** True for a `local` PersistentVolume. */
   readonly isLocal?: boolean;
+  /** True for a PersistentVolume in a directory of the host that an administrator has chosen. Nobody counts its files. */
+  readonly isStatic?: boolean;
   /** Rejects if the volume's data has gone. A runtime would create a missing directory anew, empty. */
   readonly verify?: () => Promise<unknown>;
   /** Asks the CSI driver, which may know a quota that the file system does not show. Undefined if it does not respond in time. */

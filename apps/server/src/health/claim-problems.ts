@@ -9,8 +9,8 @@ import {
 import { type Problem } from './problem';
 
 /**
- * Data that has lost its claim, and claims that have lost their data. Each next step begins with a command that works as printed, and
- * that deletes no data.
+ * Data that has lost its claim, and claims that have lost their data or hold too much. Each next step begins with a command that
+ * works as printed, and that deletes no data.
  */
 export function findClaimProblems(facts: ClaimFacts): Problem[] {
   const all = findUnclaimedData(facts);
@@ -43,6 +43,11 @@ export function findClaimProblems(facts: ClaimFacts): Problem[] {
         (takesPlace ? `run nestor volume adopt ${volume}` : adviseAside(data)) + (wasDeleted ? discard : ''),
       );
     }
+  }
+  for (const { name, volume, diskUsage: { reason, message: summary } = {} } of facts.claims) {
+    const [namespace, claim] = name.split('/');
+    const nextStep = `run nestor why pvc/${claim} -n ${namespace}`;
+    if (summary !== undefined) problems.push({ id: `volumes/${volume}/${reason}`, summary, nextStep });
   }
   return problems;
 }

@@ -116,3 +116,12 @@ it.each([
     summaries.map((text): unknown => expect.stringContaining(text)),
   );
 });
+
+it('names a claim that is beyond its size', () => {
+  const claim = { name: 'shop/data', uid: 'u', volume: 'v', diskUsage: { reason: 'BeyondSize', message: 'too large' } };
+  const none = { readyNodes: [], persistentVolumes: [], replicatedVolumes: [], localRecords: {}, unknownCopies: {} };
+  const api = { nodes: [], unavailableApis: [], volumes: [], claims: { ...none, claims: [claim] } };
+  expect(find({ api }).problems).toEqual([
+    { id: 'volumes/v/BeyondSize', summary: 'too large', nextStep: 'run nestor why pvc/data -n shop' },
+  ]);
+});

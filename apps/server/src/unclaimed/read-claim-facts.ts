@@ -1,7 +1,7 @@
 import { type Node, type PersistentVolumeClaim, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type DeepReadonly, formatKey, isConditionTrue, keyOf } from '#machinery';
-import { claimIdentity, reportedRecords } from '#volumes';
+import { type DeepReadonly, findCondition, formatKey, isConditionTrue, keyOf } from '#machinery';
+import { claimIdentity, localPath, reportedRecords } from '#volumes';
 import { listPools, listReplicatedVolumes } from '../volume-objects/list-objects';
 import { type ClaimFacts } from './unclaimed-data';
 
@@ -39,6 +39,7 @@ export async function readClaimFacts(
     claims: claims.items.map((claim) => ({
       ...claimIdentity(claim),
       size: claim.spec?.resources?.requests?.storage,
+      diskUsage: findCondition(claim.status, localPath.condition),
       volume: claim.status?.phase === 'Pending' ? undefined : claim.spec?.volumeName,
     })),
     persistentVolumes: volumes.items.map(({ metadata = {}, spec: { claimRef } = {}, status }) => {

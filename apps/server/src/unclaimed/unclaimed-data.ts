@@ -4,6 +4,8 @@ import { migratedPrefix, parseSnapshot, type ReplicatedVolume, type UnknownCopy 
 
 export interface ClaimFact extends ClaimIdentity {
   readonly size?: string;
+  /** The condition `localPath.condition`. */
+  readonly diskUsage?: { readonly reason?: string; readonly message?: string };
   /** Absent while the claim has no volume. */
   readonly volume?: string;
 }

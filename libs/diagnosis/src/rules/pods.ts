@@ -10,6 +10,7 @@ import { containersInPod } from './container-in-pod';
 import { containerProblem } from './containers';
 import { referenceInMessage } from './references';
 import { schedulingProblem } from './scheduling';
+import { stoppedClaimOf } from './storage';
 
 /** Volumes and networks often fail once while a pod starts. */
 const retrySeconds = 20;
@@ -47,13 +48,17 @@ function failedProblem(view: ClusterView, pod: Of<'Pod'>): Problem {
   if (reason !== 'Evicted') return problem('pod-failed', { reason }, details);
   if (/ephemeral (local )?storage (usage exceeds|limit)|EmptyDir volume/.test(message))
     return problem('storage-limit-exceeded', {}, details);
-  const node = view.find('Node', '', pod.spec?.nodeName ?? '');
-  return problem('pod-evicted', {}, { ...details, symptomOf: node && refOf(node) });
+  const cause = stoppedClaimOf(view, pod) ?? view.find('Node', '', pod.spec?.nodeName ?? '');
+  return problem('pod-evicted', {}, { ...details, symptomOf: cause && refOf(cause) });
 }
 
 /** Why the kubelet has not got as far as the containers. */
 function setupProblem(view: ClusterView, workload: Workload, pod: Of<'Pod'>): Problem | undefined {
   const node = pod.spec?.nodeName ?? '';
+  const claim = stoppedClaimOf(view, pod);
+  if (claim !== undefined) return problem('mount-fails', { node }, { symptomOf: refOf(claim), isOnlySymptom: true });
+  const [backOff] = pod.status?.startTime ? [] : view.eventsOf(pod, 'DiskBackOff');
+  if (backOff !== undefined) return problem('pod-fills-disk', {}, { evidence: quote('event', backOff.message) });
   const [event] = view
     .eventsOf(pod, 'FailedMount', 'FailedAttachVolume', 'FailedCreatePodSandBox', 'Pulling', 'Pulled', 'Started')
     .filter(({ message = '' }) => !message.startsWith('Unable to attach or mount volumes'));

@@ -108,11 +108,10 @@ function explainExcludedNodes({ view, spec, message }: Pending): Problem {
   const [text = /taint \{(.*?)\}/.exec(message)?.[1]] = (down ? [down] : matching).flatMap(
     (node) => blockingTaint(spec, node) ?? [],
   );
-  return problem(
-    'taint-not-tolerated',
-    { taint: text ?? 'of a node' },
-    { field: ['tolerations'], symptomOf: down && refOf(down) },
-  );
+  const symptomOf = down && refOf(down);
+  // A toleration does not help against pressure. Users who cannot read nodes are not told which taint it is.
+  if (text === undefined || text.includes('-pressure')) return problem('nodes-refuse-pods', {}, { symptomOf });
+  return problem('taint-not-tolerated', { taint: text }, { field: ['tolerations'], symptomOf });
 }
 
 /** A taint that keeps the pod off a node, as kubectl writes it. */

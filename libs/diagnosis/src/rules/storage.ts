@@ -1,10 +1,10 @@
 import { appendTo, findCondition } from '#machinery';
 import { isPodTerminal } from '#pods';
-import { isReachableFrom, localPath, volumeAnnotations } from '#volumes';
+import { areWritersStopped, claimNameOf, isReachableFrom, localPath, volumeAnnotations } from '#volumes';
 import { replicated } from '#volumes/replicated';
 import { refOf } from '../cause';
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
-import { type Context, type Finding, type Problem, problem, quote } from '../finding';
+import { type Context, type Finding, fromCondition, type Problem, problem, quote } from '../finding';
 import { hintsFor, likelyName } from '../near-names';
 import { type Of } from '../snapshot';
 
@@ -52,7 +52,8 @@ function deletionProblem(view: ClusterView, claim: Claim, pods: readonly Of<'Pod
 }
 
 function claimProblem(view: ClusterView, claim: Claim, isUsed: boolean): Problem | undefined {
-  if (claim.status?.phase === 'Bound') return replicationProblem(claim) ?? strandedProblem(view, claim);
+  if (claim.status?.phase === 'Bound')
+    return replicationProblem(claim) ?? strandedProblem(view, claim) ?? diskProblem(claim);
   const [event] = view.eventsOf(claim, 'ProvisioningFailed', 'FailedBinding', 'VolumeMismatch', 'ClaimLost');
   const found = claim.spec?.volumeName
     ? namedVolumeProblem(view, claim, claim.spec.volumeName)
@@ -69,6 +70,22 @@ function replicationProblem({ status }: Claim): Problem | undefined {
     { problem: summary, step },
     { since, severity: reason === 'StandbyBehind' ? 'warning' : 'critical' },
   );
+}
+
+function diskProblem(claim: Claim): Problem | undefined {
+  const condition = findCondition(claim.status, localPath.condition);
+  if (condition === undefined) return undefined;
+  if (condition.reason === 'StoppedOnFullDisk') return problem('claim-fills-disk', {}, fromCondition(condition));
+  const severity = areWritersStopped(condition.reason) ? 'critical' : 'warning';
+  const params = { name: nameOf(claim), namespace: namespaceOf(claim) };
+  return problem('claim-beyond-size', params, { ...fromCondition(condition), severity });
+}
+
+/** A claim of the pod whose writers the node has stopped. */
+export function stoppedClaimOf(view: ClusterView, pod: Of<'Pod'>): Claim | undefined {
+  return pod.spec?.volumes
+    ?.map((volume) => view.find('PersistentVolumeClaim', namespaceOf(pod), claimNameOf(pod, volume) ?? ''))
+    .find((claim) => areWritersStopped(findCondition(claim?.status, localPath.condition)?.reason));
 }
 
 function strandedProblem(view: ClusterView, { spec }: Claim): Problem | undefined {

@@ -131,6 +131,16 @@ export const englishCauses = {
     summary: 'The replicated volume has a problem: {problem}.',
     nextStep: 'You or an administrator can {step}.',
   },
+  'claim-beyond-size': {
+    summary:
+      'The claim holds more than its size. While its disk is nearly full, the pods that write to it are stopped.',
+    nextStep:
+      'Raise its size with kubectl edit pvc {name} -n {namespace}, or delete files. A pod without a controller can still mount it.',
+  },
+  'claim-fills-disk': {
+    summary: 'The claim has filled the disk of its node, so the pods that write to it are stopped.',
+    nextStep: 'Delete files, or have the disk enlarged. A pod without a controller can still mount the claim.',
+  },
   'volume-node-missing': {
     summary: 'The volume is on the node {node}, which is not in the cluster.',
     nextStep: 'Bring that machine back, restore the claim from a backup, or delete the claim to start empty.',
@@ -215,6 +225,11 @@ export const englishCauses = {
   'nodes-cordoned': {
     summary: 'The pod cannot be scheduled: the nodes that would fit are cordoned.',
     nextStep: 'Run kubectl uncordon for a node.',
+  },
+  'nodes-refuse-pods': {
+    summary:
+      'The pod cannot be scheduled: the nodes are short of disk space or memory, down, or reserved for other pods.',
+    nextStep: 'Ask an administrator to run nestor why --all-namespaces, which names the cause.',
   },
   'taint-not-tolerated': {
     summary: 'The pod cannot be scheduled: it does not tolerate the taint {taint}.',
@@ -851,6 +866,10 @@ export const englishCauses = {
   'storage-limit-exceeded': {
     summary: 'The pod was evicted: it exceeded its limit of ephemeral storage.',
     nextStep: 'Raise the ephemeral-storage limit or the sizeLimit of the emptyDir, or write to a persistent volume.',
+  },
+  'pod-fills-disk': {
+    summary: 'The pod waits, because the pod that it replaces filled the disk of the node.',
+    nextStep: 'Make it write less, or give it a claim that is large enough.',
   },
   'pod-evicted': {
     summary: 'The pod was evicted because its node ran short of a resource.',

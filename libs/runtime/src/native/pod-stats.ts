@@ -17,10 +17,12 @@ export async function podStatsOf(records: NativeRecords, layout: Layout, clock: 
   const pods = [...records.sandboxes.values()].map(async ({ id, config, createdAt, pause }): Promise<PodStats[]> => {
     const sandbox = await measure(pause, createdAt);
     if (sandbox === undefined) return [];
+    const endedLayers: string[] = [];
     const containers = records.containersOf(id).map(async (container) => {
       const stats = await measure(container.main, container.startedAt ?? container.createdAt);
       const { name, image: ofContainer } = container.config;
       const files = { writable: layout.writable(container.id), log: layout.log(container.id) };
+      if (stats === undefined) endedLayers.push(files.writable);
       return stats === undefined ? [] : [{ id: container.id, name, image: ofContainer, files, ...stats }];
     });
     const interfaces = config.hostNetwork ? [] : await interfacesOf(pause?.pid ?? 0);
@@ -30,6 +32,7 @@ export async function podStatsOf(records: NativeRecords, layout: Layout, clock: 
         sandbox: { id, image, ...sandbox },
         interfaces,
         containers: (await Promise.all(containers)).flat(),
+        endedLayers,
       },
     ];
   });

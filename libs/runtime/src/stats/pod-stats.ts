@@ -82,6 +82,8 @@ export interface PodStats {
   readonly interfaces: readonly InterfaceStats[];
   /** Running containers. */
   readonly containers: readonly DetailedContainerStats[];
+  /** The directories with the files that ended containers have written. Absent if the runtime does not report them. */
+  readonly endedLayers?: readonly string[];
 }
 
 /** Identifies a pod on this node. Runtimes store it in labels, so that a restarted agent finds its containers. */

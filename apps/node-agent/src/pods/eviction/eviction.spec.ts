@@ -39,6 +39,7 @@ describe('an agent whose disk is below its threshold', () => {
     await until(0, hasStarted);
     const volumes = path.join(dataDir, 'nodes/n1/pods/uid-web/volumes');
     expect(await exists(volumes)).toBe(true);
+    await fs.writeFile(path.join(volumes, 'kubernetes.io~empty-dir/scratch/large'), Buffer.alloc(65 * 2 ** 20, 1));
     await until(100, async () => harness.status('web').phase === 'Failed' && (await hasNoContainers()));
     expect(await exists(volumes)).toBe(false);
     expect(harness.status('web')).toMatchObject({

@@ -11,19 +11,26 @@ import { signals } from '../../node/thresholds';
 import { isCriticalPod, podText } from '../../pod-model/pod-containers';
 import { CLOCK, CONFIG, LOGGER, RUNTIME } from '../../tokens';
 import { DeletedVolumes } from '../../volumes/deleted-volumes';
+import { ClaimEvictor } from './claim-evictor';
 import { immediateGraceSeconds, PodEvictor } from './pod-evictor';
-import { evictionMessage, rankForEviction } from './ranking';
+import { evictionMessage, rankForEviction, worthEvicting } from './ranking';
 import { ResourceMeter } from './resource-meter';
 
 /** The kubelet's `evictionMonitoringPeriod` and `podCleanupTimeout`. */
 const periodMs = 10_000;
 const cleanupTimeoutMs = 30_000;
+const shortestPauseMs = 500;
+/** What a fast writer takes in a millisecond. */
+const writeRates = { usedBytes: 2 ** 20, inodesUsed: 50 };
+/** While the writers of a claim are stopped, this part of the disk thresholds applies, so that other pods can still be replaced. */
+const containedShare = 0.25;
 
 /** Node-pressure eviction: while the node is short of memory, disk space or process IDs, evicts one pod at a time. */
 @Injectable()
 export class PressureEvictor implements OnApplicationBootstrap, OnModuleDestroy {
   private readonly stopping = new AbortController();
   private running: Promise<void> | undefined;
+  private pauseMs = periodMs;
 
   constructor(
     @Inject(CONFIG) private readonly config: NodeConfig,
@@ -37,16 +44,18 @@ export class PressureEvictor implements OnApplicationBootstrap, OnModuleDestroy 
     private readonly meter: ResourceMeter,
     private readonly evictor: PodEvictor,
     private readonly deletedVolumes: DeletedVolumes,
+    private readonly claims: ClaimEvictor,
   ) {}
 
   onApplicationBootstrap(): void {
-    if (this.config.usesHostFilesystem && this.pressure.policy.thresholds.length > 0) this.running = this.run();
+    if (this.config.usesHostFilesystem) this.running = this.run();
   }
 
   /** Resolves when a running measurement has ended. */
   async onModuleDestroy(): Promise<void> {
     this.stopping.abort(new Error('the agent stops'));
     await this.running;
+    await this.claims.running;
   }
 
   /** The first check comes after one period, when the pods of a restarted agent are known. */
@@ -55,7 +64,7 @@ export class PressureEvictor implements OnApplicationBootstrap, OnModuleDestroy 
     const { signal } = this.stopping;
     while (!signal.aborted) {
       try {
-        await delay(clock, periodMs, signal);
+        await delay(clock, this.pauseMs, signal);
         while (!signal.aborted && (await this.relieve()));
       } catch (error) {
         if (!signal.aborted) logger.warn({ err: error }, 'cannot check the node for resource pressure');
@@ -83,9 +92,20 @@ export class PressureEvictor implements OnApplicationBootstrap, OnModuleDestroy 
   }
 
   private async check(): Promise<Shortage | undefined> {
-    const { meter, clock } = this;
+    const { meter, clock, claims } = this;
     const before = this.pressure.conditions.toSorted().join();
-    const shortage = this.pressure.update(await meter.observe(), clock.monotonic());
+    const observations = await meter.observe();
+    const levels = await meter.diskLevels(observations);
+    // Below a threshold, the writers of claims stop first. A count that is in progress may be too old for that.
+    if (levels.some(({ available, threshold }) => available < threshold)) {
+      const checked = claims.check(levels).then(() => claims.check(levels));
+      await this.atMost(cleanupTimeoutMs, checked);
+    } else void claims.check(levels);
+    if (claims.hasStoppedFillers) this.pressure.skipTransition('DiskPressure');
+    const share = claims.hasStoppedFillers ? containedShare : 1;
+    const shortage = this.pressure.update(observations, clock.monotonic(), share);
+    const untilLowMs = levels.map(({ available, margin, unit }) => (available - margin) / writeRates[unit]);
+    this.pauseMs = shortage ? periodMs : Math.max(shortestPauseMs, Math.min(periodMs, ...untilLowMs));
     if (this.pressure.conditions.toSorted().join() !== before) this.reporter.refresh();
     return shortage;
   }
@@ -95,12 +115,17 @@ export class PressureEvictor implements OnApplicationBootstrap, OnModuleDestroy 
     const { signal, gracePeriodMs } = shortage.threshold;
     const candidates = pods.admitted().filter((pod) => !isCriticalPod(pod));
     if (candidates.length === 0) return false;
-    const [victim] = rankForEviction(await meter.consumers(candidates, signal), signals[signal].resource);
+    const isDisk = signals[signal].condition === 'DiskPressure';
+    const all = await meter.consumers(candidates, signal);
+    const useful = isDisk ? worthEvicting(all, shortage, this.claims.hasStoppedFillers) : all;
+    const [victim] = rankForEviction(useful, signals[signal].resource);
     if (victim === undefined || this.stopping.signal.aborted) return false;
     const verdict = { reason: 'Evicted', message: evictionMessage(victim, shortage), isDisruption: true };
     const graceSeconds = Math.max(immediateGraceSeconds, gracePeriodMs === 0 ? 0 : pressure.policy.maxPodGraceSeconds);
     logger.warn({ pod: podText(victim.pod), signal }, 'evicting a pod, because the node is low on a resource');
     await this.atMost(graceSeconds * 1000 + cleanupTimeoutMs, evictor.evict(victim.pod, signal, verdict, graceSeconds));
+    // On a shared server, one pod must not keep all others out for minutes. Its own replacement is delayed instead.
+    if (isDisk && this.config.reserved) pressure.skipTransition('DiskPressure');
     return true;
   }
 

@@ -3,6 +3,7 @@ import { podRequests } from '#pods';
 import { type Shortage } from '../../node/node-pressure';
 import { resolveAmount, signals, type StarvedResource } from '../../node/thresholds';
 import { containersOf, type PodObject } from '../../pod-model/pod-containers';
+import { significantAmount } from './claim-verdicts';
 
 /** How much of the starved resource a pod uses. */
 export interface Consumer {
@@ -11,6 +12,8 @@ export interface Consumer {
   readonly used: number | undefined;
   /** By name. */
   readonly containers: ReadonlyMap<string, number>;
+  /** The pod may have files that `used` lacks, as in a hostPath. */
+  readonly hasUncountedFiles?: boolean;
 }
 
 /**
@@ -30,6 +33,16 @@ export function rankForEviction(consumers: readonly Consumer[], resource: Starve
   return ranked
     .sort((a, b) => a.keys.map((key, index) => key - (b.keys[index] ?? 0)).find((order) => order !== 0) ?? 0)
     .map(({ consumer }) => consumer);
+}
+
+/**
+ * The pods whose eviction helps against a shortage of disk space.
+ * @param isCausedByClaims then only a pod whose files alone would end the shortage is evicted
+ */
+export function worthEvicting(all: readonly Consumer[], shortage: Shortage, isCausedByClaims: boolean): Consumer[] {
+  const limit = resolveAmount(shortage.threshold.amount, shortage.observation.capacity);
+  const large = all.filter(({ used = 0 }) => used >= (isCausedByClaims ? limit : significantAmount(limit)));
+  return large.length > 0 || isCausedByClaims ? large : all.filter(({ hasUncountedFiles }) => hasUncountedFiles);
 }
 
 /** The kubelet's message for the status and the event of an evicted pod. */

@@ -1,21 +1,28 @@
 import { stat } from 'node:fs/promises';
 import os from 'node:os';
+import path from 'node:path';
 import { Inject, Injectable } from '@nestjs/common';
-import { Semaphore } from '#machinery';
 import { type DirectorySize, measureDirectory } from '#host';
-import { type ContainerRuntime, type GroupStats } from '#runtime';
+import { type ContainerRuntime, type PodStats } from '#runtime';
 import { type NodeConfig } from '../../config';
-import { type ContainerFiles, containerFiles } from '../../metrics/container-files';
+import { containerFiles } from '../../metrics/container-files';
 import { FileSystems, type FileSystemUsage } from '../../metrics/file-systems';
 import { processCounts } from '../../metrics/machine-details';
-import { localUsages } from '../../metrics/volume-usage';
 import { LocalNode } from '../../node/local-node';
 import { type Observation, type Observations } from '../../node/node-pressure';
-import { type Signal, signals } from '../../node/thresholds';
+import { resolveAmount, type Signal, signals } from '../../node/thresholds';
 import { type PodObject, uidOf } from '../../pod-model/pod-containers';
 import { CONFIG, RUNTIME } from '../../tokens';
+import { mayWrite } from '../../volumes/volume';
 import { VolumeManager } from '../../volumes/volume-manager';
+import { type DiskLevel } from './claim-verdicts';
+import { deletedOpenFiles } from './deleted-files';
 import { type Consumer } from './ranking';
+
+/** The disk of a server or worker is low long before its threshold, so that there is time to stop a fast writer. */
+const serverMargin = { percent: 10, quantity: 5 * 2 ** 30 };
+/** What containers can write in the directory of their pod. `containers` has the termination logs. */
+const writablePodFiles = ['volumes/kubernetes.io~empty-dir', 'containers', 'etc-hosts', 'resolv.conf', 'hostname'];
 
 /**
  * Measures the eviction signals of this machine, and what each pod contributes to one. `nodefs` is the file system with the node's
@@ -57,28 +64,70 @@ export class ResourceMeter {
     };
   }
 
+  /** One level for each hard threshold that applies to the disk with the node's directory. */
+  async diskLevels(observations: Observations): Promise<DiskLevel[]> {
+    const isShared = await this.isOnNodeDisk(this.imageDirectory);
+    return (this.config.eviction?.thresholds ?? []).flatMap(({ signal, amount, gracePeriodMs }) => {
+      const applies = signal.startsWith('nodefs.') || (isShared && signal.startsWith('imagefs.'));
+      if (!applies || gracePeriodMs > 0 || observations[signal] === undefined) return [];
+      const { available, capacity } = observations[signal];
+      const threshold = resolveAmount(amount, capacity);
+      const margin = Math.max(2 * threshold, this.config.reserved ? resolveAmount(serverMargin, capacity) : 0);
+      return { unit: unitOf(signal), available, threshold, margin };
+    });
+  }
+
   /** Counts files anew, because the pod that has just filled the disk may have been small a minute ago. */
   async consumers(pods: readonly PodObject[], signal: Signal): Promise<Consumer[]> {
-    const { runtime, fileSystems } = this;
     const { resource, condition } = signals[signal];
-    const stats = await runtime.podStats();
-    const semaphore = new Semaphore(1);
-    const directories = { sizeOf: (directory: string) => semaphore.run(() => measureDirectory(directory)) };
-    const parts = condition === 'DiskPressure' ? await this.partsOn(signal) : { volumes: false, containers: false };
-    const volumes = parts.volumes ? await localUsages(pods, this.volumes, fileSystems, directories) : [];
-    const files = await containerFiles(parts.containers ? stats : [], fileSystems, directories);
-    const ofFiles = (size?: DirectorySize): number => size?.[resource === 'inodes' ? 'inodesUsed' : 'usedBytes'] ?? 0;
-    const ofContainer = (group: GroupStats, { rootfs, logs }: ContainerFiles = {}): number => {
-      if (condition === 'DiskPressure') return ofFiles(rootfs) + ofFiles(logs);
-      return resource === 'memory' ? group.memoryWorkingSetBytes : group.threads;
-    };
-    return pods.map((pod) => {
+    const stats = await this.runtime.podStats();
+    const consumers: Consumer[] = [];
+    for (const pod of pods) {
       const running = stats.find((one) => one.pod.uid === uidOf(pod));
-      const containers = new Map(running?.containers.map((one) => [one.name, ofContainer(one, files.get(one.id))]));
-      const own = volumes.filter(({ podUid, isEphemeral }) => podUid === uidOf(pod) && isEphemeral);
-      const used = [...containers.values(), ...own.map(ofFiles)].reduce((sum, amount) => sum + amount, 0);
-      return { pod, used: running === undefined ? undefined : used, containers };
-    });
+      const field = resource === 'memory' ? 'memoryWorkingSetBytes' : 'threads';
+      const containers = new Map(running?.containers.map((one) => [one.name, one[field]]));
+      if (condition === 'DiskPressure') consumers.push(await this.diskConsumer(pod, running, signal));
+      else consumers.push({ pod, used: running && sum(containers.values()), containers });
+    }
+    return consumers;
+  }
+
+  /** Also true for a directory that is out of sight, as the engine's is for an agent in a container. */
+  async isOnNodeDisk(directory: string): Promise<boolean> {
+    const [node, other] = await Promise.all(
+      [this.config.directory, directory].map((one) => stat(one).catch(() => undefined)),
+    );
+    return other === undefined || other.dev === node?.dev;
+  }
+
+  private get imageDirectory(): string {
+    return this.node.runtimeInfo?.imageDirectory ?? this.config.directory;
+  }
+
+  /** What the eviction of a pod would free on the file system of a signal. */
+  private async diskConsumer(pod: PodObject, stats: PodStats | undefined, signal: Signal): Promise<Consumer> {
+    const { volumes, config, imageDirectory } = this;
+    const [unit, isNodeFs] = [unitOf(signal), signal.startsWith('nodefs.')];
+    const isShared = await this.isOnNodeDisk(imageDirectory);
+    const counted = stats && (isShared || !isNodeFs) ? [stats] : [];
+    const files = await containerFiles(counted, this.fileSystems, { sizeOf: measureDirectory });
+    const containers = new Map<string, number>();
+    for (const { id, name, cgroup } of stats?.containers ?? []) {
+      const { rootfs, logs } = files.get(id) ?? {};
+      const deleted = await deletedOpenFiles(cgroup, isNodeFs ? config.directory : imageDirectory);
+      containers.set(name, sum([rootfs, logs, deleted].map((size) => size?.[unit] ?? 0)));
+    }
+    const places = counted.flatMap(({ endedLayers = [] }) => endedLayers);
+    if (volumes && (isShared || isNodeFs))
+      places.push(...writablePodFiles.map((name) => path.join(volumes.podDirectory(uidOf(pod)), name)));
+    let used = sum(containers.values());
+    for (const place of places) used += (await measureDirectory(place))?.[unit] ?? 0;
+    const mounted = volumes?.mountedFor(uidOf(pod));
+    const hasUncountedFiles =
+      pod.spec?.volumes?.some((one) => (one.hostPath ?? mounted?.get(one.name)?.isStatic) && mayWrite(pod, one)) ||
+      [...files.values()].some(({ rootfs }) => rootfs === undefined) ||
+      (!stats?.endedLayers && pod.status?.containerStatuses?.some(({ lastState }) => lastState?.terminated));
+    return { pod, used, containers, hasUncountedFiles };
   }
 
   /** The kubelet's signal `allocatableMemory.available`: pods reach the limit of their cgroup before the machine is short of memory. */
@@ -88,18 +137,14 @@ export class ResourceMeter {
     const memory = await this.runtime.allocatableCgroup?.memory();
     return memory === undefined ? Infinity : Math.max(0, memory.limitBytes - memory.usedBytes);
   }
+}
 
-  /** Which files of pods are on the file system of a signal. */
-  private async partsOn(signal: Signal): Promise<{ readonly volumes: boolean; readonly containers: boolean }> {
-    const directories = [this.config.directory, this.node.runtimeInfo?.imageDirectory ?? this.config.directory];
-    const [node, image] = await Promise.all(
-      // An agent in a container does not see the engine's directory.
-      directories.map((directory) => stat(directory).catch(() => undefined)),
-    );
-    const isShared = image === undefined || image.dev === node?.dev;
-    const isNodeFs = signal.startsWith('nodefs.');
-    return { volumes: isShared || isNodeFs, containers: isShared || !isNodeFs };
-  }
+function unitOf(signal: Signal): keyof DirectorySize {
+  return signals[signal].resource === 'inodes' ? 'inodesUsed' : 'usedBytes';
+}
+
+function sum(amounts: Iterable<number>): number {
+  return [...amounts].reduce((total, amount) => total + amount, 0);
 }
 
 function bytesOf(usage: FileSystemUsage | undefined): Observation | undefined {

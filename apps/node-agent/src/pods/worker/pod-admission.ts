@@ -1,4 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
+import { controllerOf } from '#machinery';
 import { type NodeConfig } from '../../config';
 import { LocalNode } from '../../node/local-node';
 import { NodePods } from '../../node/node-pods';
@@ -22,6 +23,8 @@ export class PodAdmission {
   private readonly checkSysctls: (pod: PodObject) => Verdict | undefined;
   /** By UID of the pods' controller. */
   private readonly rejections = new BackOff();
+  /** By `templateKey` of the pods that were evicted for disk space. */
+  private readonly diskEvictions = new BackOff(10_000, 3600_000);
 
   constructor(
     @Inject(CONFIG) private readonly config: NodeConfig,
@@ -50,11 +53,24 @@ export class PodAdmission {
    * storm of rejected pods, each additional rejection for the same controller is delayed longer.
    * @returns until when to wait, in wall-clock milliseconds; undefined if the pod is rejected now
    */
-  delayRejection({ metadata }: PodObject, now: number): number | undefined {
-    const controller = metadata?.ownerReferences?.find((owner) => owner.controller === true)?.uid;
+  delayRejection(pod: PodObject, now: number): number | undefined {
+    const controller = controllerOf(pod)?.uid;
     if (controller === undefined) return undefined;
     const until = this.rejections.blockedUntilSinceUpdate(controller, now);
     if (until === undefined) this.rejections.next(controller, now, now);
     return until;
   }
+
+  /** The replacement of a pod that has filled the disk will probably fill it again, so each one waits longer. */
+  delayReplacements(pod: PodObject, now: number): void {
+    if (this.delayedUntil(pod, now) === undefined) this.diskEvictions.next(templateKey(pod), now, now);
+  }
+
+  delayedUntil(pod: PodObject, now: number): number | undefined {
+    return this.diskEvictions.blockedUntilSinceUpdate(templateKey(pod), now);
+  }
+}
+
+function templateKey(pod: PodObject): string {
+  return `${controllerOf(pod)?.uid ?? uidOf(pod)}/${pod.metadata?.labels?.['controller-revision-hash']}`;
 }

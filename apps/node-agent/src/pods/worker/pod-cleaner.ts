@@ -35,7 +35,11 @@ export class PodCleaner {
       this.addresses.release(worker.uid);
       // Volumes first: on a full disk the runtime may need some space for its records.
       await this.volumes?.release(worker.uid);
-      if (worker.lifecycle.endedContainers === 'discard') await this.removeContainers(worker);
+      if (worker.lifecycle.endedContainers === 'discard') {
+        await this.removeContainers(worker);
+        // Termination logs and /etc/hosts can have any size.
+        await this.volumes?.tearDown(worker.uid);
+      }
     } finally {
       worker.notifyFinished();
     }

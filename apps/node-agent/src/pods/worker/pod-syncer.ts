@@ -89,6 +89,13 @@ export class PodSyncer {
    */
   private async admit(worker: PodWorker, isAbsent: boolean): Promise<boolean> {
     const hasToStart = isAbsent && worker.lifecycle.termination === undefined;
+    const delayedUntil = hasToStart ? this.admission.delayedUntil(worker.current, this.clock.now()) : undefined;
+    if (delayedUntil !== undefined) {
+      const message = `An earlier pod filled the node's disk. This pod waits until ${new Date(delayedUntil).toISOString()}`;
+      this.recorder.event(worker.current, 'Warning', 'DiskBackOff', message);
+      worker.passes.wakeIn(delayedUntil - this.clock.now());
+      return false;
+    }
     if (hasToStart) worker.startingSince ??= this.clock.monotonic();
     let verdict = hasToStart ? this.admission.check(worker.current) : undefined;
     if (verdict?.reason === 'NodeAffinity' || verdict?.reason === 'TaintToleration') {
