@@ -98,6 +98,8 @@ export class JoinClient {
     overlayPort: number | undefined,
   ): Promise<void> {
     const purposes = clusterPorts(apiPort);
+    // DNS ignores this machine until it is a node.
+    const outgoing = [...purposes.keys()].filter((port) => port !== serverPorts.dns);
     const blocked: string[] = [];
     const note = (from: string, to: string, failures: Readonly<Record<number, string>>): void => {
       for (const [port, reason] of Object.entries(failures))
@@ -115,7 +117,7 @@ export class JoinClient {
         const { unreachable, open } = await this.ask<ProbeResult>('probe', self, address);
         note(address, self.address, unreachable);
         // A port that is not in use yet, such as the log API's, refuses the connection if no firewall drops it.
-        const failures = Object.entries(await unreachablePorts(address, [...purposes.keys()]));
+        const failures = Object.entries(await unreachablePorts(address, outgoing));
         const unexpected = failures.filter(
           ([port, reason]) => open.includes(Number(port)) || reason !== 'ECONNREFUSED',
         );
