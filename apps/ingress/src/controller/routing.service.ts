@@ -5,6 +5,7 @@ import {
   type EndpointSlice,
   type Ingress,
   type IngressClass,
+  type Namespace,
   resources,
   type Secret,
   type Service,
@@ -20,6 +21,7 @@ import type { UnreachablePeers } from '#host-network';
 import { type DeepReadonly, keyOf, type KubernetesObject, type Timer, unlessAborted } from '#machinery';
 import { serviceNameLabel } from '#network';
 import { createCa } from '#pki';
+import { TeamDomains } from '#teams';
 import { type IngressConfig } from '../config';
 import { type ProxyDependencies } from '../proxy/proxy';
 import { referencedObjects } from '../rules/annotations/context';
@@ -32,6 +34,7 @@ import { type ListenerState } from '../rules/gateway/listener-state';
 import { type IngressRules, ingressRules, wantedSecrets } from '../rules/ingress-rules';
 import { mergeTables } from '../rules/merge-tables';
 import { httpPort, httpsPort } from '../rules/ports';
+import { reserveTeamDomains } from '../rules/team-domains';
 import { type FailedPorts, type Limits, type PortName, type RoutingTable } from '../table/routing-table';
 import { type AnyDataPlane, createDataPlane } from './create-data-plane';
 import { GatewayApi } from './gateway-api';
@@ -75,6 +78,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
   challenges: Challenges | undefined;
   private readonly ingresses: Informer<Ingress>;
   private readonly classes: Informer<IngressClass>;
+  private readonly namespaces: Informer<Namespace>;
   private readonly services: Informer<Service>;
   private readonly slices: Informer<EndpointSlice>;
   private readonly removals: (() => void)[] = [];
@@ -115,6 +119,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     this.configMaps = new NamedObjects(client, resources.configMaps, onChange);
     this.ingresses = informers.informer(resources.ingresses);
     this.classes = informers.informer(resources.ingressClasses);
+    this.namespaces = informers.informer(resources.namespaces);
     this.services = informers.informer(resources.services);
     this.slices = informers.informer(resources.endpointSlices);
     this.slices.addIndex(bySlice, (slice) => [serviceOf(slice)]);
@@ -223,6 +228,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     };
     this.watch(this.ingresses, always);
     this.watch(this.classes, always);
+    this.watch(this.namespaces, always);
     this.watch(this.services, (service) => ifUsed(keyOf(service)));
     this.watch(this.slices, (slice) => ifUsed(serviceOf(slice)));
     this.refreshTimer = this.dependencies.clock.setTimer(refreshMs, () => this.refresh());
@@ -266,7 +272,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
 
   /** Resolves with the time after which the table must be applied again, if it must. */
   private async update(): Promise<number | undefined> {
-    const informers = [this.ingresses, this.classes, this.services, this.slices];
+    const informers = [this.ingresses, this.classes, this.namespaces, this.services, this.slices];
     // Waits for complete caches: hosts whose rules are missing from the table would get 404.
     const synced = Promise.all([...informers.map((informer) => informer.waitFor(0)), this.gateways.synced()]);
     await Promise.race([synced, this.stopped]);
@@ -301,7 +307,8 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     );
     // Before the table is applied: changes of its Services during that time lead to another one.
     this.rules = rules;
-    const table = mergeTables(rules.table, this.gatewayRules.table);
+    const domains = new TeamDomains(this.namespaces.lister.list());
+    const table = reserveTeamDomains(mergeTables(rules.table, this.gatewayRules.table), domains);
     const failed = await this.plane?.apply(this.challenges?.restrict(table) ?? table);
     this.onApplied(failed);
     this.onObjects({ ingresses, listeners: this.gatewayRules.listeners, objects: this.objects });
