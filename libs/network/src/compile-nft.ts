@@ -84,8 +84,9 @@ export function baseTable(options: NftOptions): TableBuilder {
     `meta mark & ${mark} != 0 meta mark set meta mark xor ${mark} masquerade fully-random`,
     // Hairpin: a pod that reaches itself through a Service would otherwise get packets with its own source address.
     'ct status dnat ip saddr . ip daddr @hairpins masquerade fully-random',
+    // Not to other hosts, whose policies would take the packet for one of this host, which teams admit.
     ...(options.masqueradesPods
-      ? [`ct status dnat ip saddr ${clusterCidr} ip daddr ${clusterCidr} masquerade fully-random`]
+      ? [`ct status dnat ip saddr ${clusterCidr} ip daddr ${clusterCidr} meta oifkind "bridge" masquerade fully-random`]
       : []),
     ...(options.gateway === undefined ? [] : egress(clusterCidr, options.gateway)),
   ]);
