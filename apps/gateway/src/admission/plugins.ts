@@ -131,7 +131,9 @@ export class AdmissionPlugins extends AdmissionChain {
       defaultIngressClassAdmission(table.require(resources.ingressClasses)),
       podTopologyLabels((name) => node('', name)),
       podResizeAdmission(lookUp(resources.nodes)),
-      ...(config.machine ? [machinePortAdmission(config.machine, all(resources.nodes), all(resources.services))] : []),
+      ...(config.machine
+        ? [machinePortAdmission(config.machine, all(resources.nodes), all(resources.services), all(resources.pods))]
+        : []),
       escalationCheck(rbac),
       new TeamAdmission(lookUp(resources.namespaces), objectsOfKind, authorizer),
       ...dynamicAdmission(table, webhooks, authorizer),

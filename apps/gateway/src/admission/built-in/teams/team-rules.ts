@@ -60,7 +60,7 @@ export function serviceViolations(service: AnyObject, neighbours: () => readonly
   const wanted = new Set(publishedPorts(service));
   const others = wanted.size === 0 ? [] : neighbours();
   // With an address pool, each load balancer has an address of its own.
-  if (others.some((other) => other.kind === 'Service' && announcerOf(other as Service))) return violations;
+  if (others.some((other) => other.kind === 'Service' && announcerOf(other))) return violations;
   for (const other of others.filter(({ metadata }) => metadata?.namespace !== service.metadata?.namespace)) {
     for (const port of publishedPorts(other).filter((one) => wanted.has(one)))
       violations.push(`the namespace ${other.metadata?.namespace} already publishes port ${port}; choose another port`);
@@ -71,7 +71,7 @@ export function serviceViolations(service: AnyObject, neighbours: () => readonly
 /** The ports that a pod or a load balancer takes on the addresses of nodes. */
 function publishedPorts(object: AnyObject): string[] {
   const format = ({ port, protocol = 'TCP' }: { port: number; protocol?: string }): string => `${port}/${protocol}`;
-  if (object.kind === 'Pod') return isPodTerminal(object as Pod) ? [] : hostPortsOf(object as Pod).map(format);
+  if (object.kind === 'Pod') return isPodTerminal(object) ? [] : hostPortsOf(object as Pod).map(format);
   const { type, loadBalancerClass, ports = [] } = (object as Service).spec ?? {};
   return type === 'LoadBalancer' && !loadBalancerClass ? ports.map(format) : [];
 }
