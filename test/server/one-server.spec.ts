@@ -129,7 +129,7 @@ describeWith(
 
     it('builds a Compose project, serves its domain, and updates it without a failed request', async () => {
       const release = (text: string) =>
-        onLaptop(`echo ${text} >index.html; nestor compose up --context prod --namespace default`);
+        onLaptop(`echo ${text} >index.html; nestor compose up --context prod --namespace shop`);
       const visits = addresses.map((address) => visit(address).replaceAll('shop.example', 'www.example'));
       expect(await release('first')).toContain('https://www.example.com');
       expect(await eventually(() => onLaptop(visits.join('\n')), 60_000)).toBe('first\n'.repeat(3));
@@ -139,7 +139,7 @@ describeWith(
         await visitor.stop();
         expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['first', 'second']));
       }
-      const run = 'nestor compose run --context prod --namespace default --rm web busybox cat /www/index.html';
+      const run = 'nestor compose run --context prod --namespace shop --rm web busybox cat /www/index.html';
       expect(await onLaptop(`echo unfinished >index.html; ${run}`)).toBe('second\n');
     });
   },

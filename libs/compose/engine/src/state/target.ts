@@ -5,6 +5,7 @@ import { type PodTemplateSpec, resources } from '#api';
 import { type Manifest, type Target } from '#compose';
 import { type DeepReadonly, ignoring, parseQuantity, quantityToNumber, UserError } from '#machinery';
 import { hostPortsOf } from '#pods';
+import { teamOf } from '#teams';
 import { type ProjectObjects } from './project-objects';
 import { type Cluster } from './session';
 
@@ -37,7 +38,7 @@ export async function describeLimits({ client, namespace }: ProjectObjects) {
   const sizes = quotas.flatMap(({ spec }) => spec?.hard?.['requests.storage'] ?? []);
   return {
     quotas,
-    isTeam: 'nestor.dev/team' in labels,
+    isTeam: teamOf(found) !== undefined,
     forbidsHost: (labels['pod-security.kubernetes.io/enforce'] ?? 'privileged') !== 'privileged',
     storageQuota: Math.min(...sizes.map((size) => quantityToNumber(parseQuantity(size)))),
   };
