@@ -9,6 +9,7 @@ import {
   type ServiceAccount,
 } from '#api';
 import { controllerOf, isConditionTrue, type KubernetesObject } from '#machinery';
+import { announcerOf } from '#network';
 import { teamNames } from '#teams';
 import { volumeAnnotations } from '#volumes';
 import { type SavedObject } from './backup-contents';
@@ -108,6 +109,11 @@ const cleaners: Readonly<Record<string, (manifest: never, original: KubernetesOb
     if (metadata?.namespace === original.metadata?.namespace) return;
     spec.healthCheckNodePort = spec.loadBalancerIP = spec.externalIPs = undefined;
     for (const port of spec.ports ?? []) delete port.nodePort;
+    // On the nodes' addresses, the copy would get the port as soon as the original is down.
+    if (spec.type !== 'LoadBalancer' || spec.loadBalancerClass || announcerOf(original)) return;
+    spec.type = 'ClusterIP';
+    spec.externalTrafficPolicy = spec.allocateLoadBalancerNodePorts = spec.loadBalancerSourceRanges = undefined;
+    removeKeys(metadata?.annotations, 'service.beta.kubernetes.io/load-balancer-source-ranges');
   },
   'core/secrets'(secret: Secret) {
     if (secret.type !== 'kubernetes.io/service-account-token') return;
