@@ -111,6 +111,9 @@ describeWith(['nats', 'root', 'nft', 'ip', 'kubelet', 'cni', 'busybox'], 'nestor
     await inDatabase('copy', 'fs.appendFileSync("/data/rows", " and changed")');
     await stopDatabase('copy');
     expect(await restore('-n shop --as copy')).toContain('Restored 0 objects');
+    await sh('kubectl create quota claims -n copy --hard persistentvolumeclaims=0');
+    await expect(restore('-n shop --as copy --overwrite')).rejects.toThrow(/above their quota.*\nNothing was changed/);
+    await sh(`kubectl patch quota claims -n copy -p '{"spec":{"hard":{"persistentvolumeclaims":"1"}}}'`);
     const [, retained] = /stays in the PersistentVolume (.*)\./.exec(await restore('-n shop --as copy --overwrite'))!;
     expect(await inDatabase('copy')).toBe('saved');
     expect(await sh(`cat /var/lib/nestor/nodes/host1/local-volumes/${retained}/rows`)).toBe('saved and changed');

@@ -57,6 +57,15 @@ export function totalUsage(
   return Object.fromEntries([...totals].map(([name, total]) => [name, formatQuantity(total)]));
 }
 
+/** The entries of `totalUsage` that are above their limits. */
+export function exceededLimits(
+  ...[quota, objects, context]: Parameters<typeof totalUsage>
+): [name: string, used: string][] {
+  return Object.entries(totalUsage(quota, objects, context)).filter(
+    ([name, used]) => compareQuantities(parseQuantity(used), parseQuantity(quota.spec?.hard?.[name] ?? '0')) > 0,
+  );
+}
+
 /** A new or changed object that a quota may refuse. */
 export interface Charge {
   readonly resource: GroupResource;

@@ -13,6 +13,7 @@ import { type ClusterVolume, listClusterVolumes } from '../backup/cluster-volume
 import { restoreUploads } from '../backup/uploaded-images';
 import { type LocalServer } from '../machine/local-server';
 import { withClusterLock } from '../machine/store-lock';
+import { checkClaimQuotas } from '../volume-objects/claim-quotas';
 import { type BackupReader, readContents } from './backup-contents';
 import { checkUnused, ClaimRestorer, type ClaimStep, type Transfer } from './claims';
 import { RestoreMachines } from './machines';
@@ -78,6 +79,11 @@ async function restore(
     if (request.toNode !== undefined && transfers.length === 0)
       say('--to-node has no effect, because no data of a volume is restored.');
     await checkRoom(server, transfers);
+    const newClaims = steps.filter(({ transfer, action }) => transfer !== undefined && action !== 'fill');
+    await checkClaimQuotas(
+      client,
+      newClaims.map(({ manifest }) => manifest),
+    );
     say(alignColumns(steps.map((step) => [step.action, terminalText(describeObject(step)), step.note ?? ''])));
     const actions = steps.map(({ action }) => action);
     const problems = steps.flatMap((step) => (step.problem ? `${describeObject(step)}: ${step.problem}` : []));

@@ -1,10 +1,12 @@
 import { type ObjectClient, type RawCall } from '#client';
-import { errorMessage, hasReason, type KubernetesObject } from '#machinery';
+import { errorMessage, hasReason, ignoring, type KubernetesObject, pollUntil, systemClock } from '#machinery';
 import { CLAIMS } from './object-rules';
 import { describeObject, type Step } from './plan';
 
 /** Marks an object until it has its owners and field managers again, so that the next run completes it after an interruption. */
 const unfinishedLabel = 'backup.nestor.dev/unfinished';
+/** A ResourceQuota counts a replaced claim for a moment longer. */
+const QUOTA_WAIT = { timeoutMs: 10_000, intervalMs: 200 };
 
 /**
  * Creates and replaces the objects. Goes on after one that the API refuses, unless it is a Namespace or a claim: workloads would then
@@ -64,7 +66,10 @@ async function write(client: ObjectClient, step: Step): Promise<KubernetesObject
   const metadata = { ...manifest.metadata, labels: { ...manifest.metadata?.labels, [unfinishedLabel]: 'true' } };
   if (action === 'create') {
     try {
-      return await send('POST', step.collection, { ...manifest, metadata });
+      const create = (): Promise<KubernetesObject> => send('POST', step.collection, { ...manifest, metadata });
+      const claim =
+        saved.resource === CLAIMS && (await pollUntil(systemClock, QUOTA_WAIT, () => ignoring(create(), 'Forbidden')));
+      return claim || (await create());
     } catch (error) {
       if (!hasReason(error, 'AlreadyExists')) throw error;
       // A StatefulSet creates a missing claim again at once. The restored volume is reserved for it.

@@ -2,19 +2,17 @@ import { allResources, type Resource, type ResourceQuota, resources } from '#api
 import { type ObjectClient } from '#client';
 import {
   applyMergePatch,
-  compareQuantities,
   type DeepReadonly,
   groupBy,
   ignoring,
   jsonEquals,
   type KubernetesObject,
   objectKey,
-  parseQuantity,
   pollUntil,
   systemClock,
   UserError,
 } from '#machinery';
-import { totalUsage, tracksResource } from '#quota';
+import { exceededLimits, tracksResource } from '#quota';
 import { domainsOf, teamNames, teamOf } from '#teams';
 
 /** Limits of a ResourceQuota. Null removes one. */
@@ -83,9 +81,10 @@ export class ClusterTeams {
             ] as const,
         ),
       );
-      for (const [name, used] of Object.entries(totalUsage({ spec: { hard } }, objects, { nowMs: Date.now() }))) {
-        if (compareQuantities(parseQuantity(used), parseQuantity(hard[name] ?? '0')) > 0)
-          exceeded.push(`the namespace ${namespace} uses ${used} of ${name}, and the limit is ${hard[name]}`);
+      for (const [name, used] of exceededLimits({ spec: { hard } }, objects, { nowMs: Date.now() })) {
+        exceeded.push(
+          `the namespace ${namespace} uses ${used} of ${name}, and the limit is ${hard[name]}; --quota ${name}=${used} raises it`,
+        );
       }
     }
     return exceeded;

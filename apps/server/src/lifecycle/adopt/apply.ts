@@ -6,6 +6,7 @@ import { controllerOf, type DeepReadonly, ignoring, type ObjectKey, objectKey, p
 import { isPodTerminal } from '#pods';
 import { localPath, volumeAnnotations } from '#volumes';
 import { newPersistentVolume, parsePolicy, replicated, replicatedVolumes } from '#volumes/replicated';
+import { checkClaimQuotas } from '../../volume-objects/claim-quotas';
 import { listReplicatedVolumes } from '../../volume-objects/list-objects';
 import { adoptionAnnotation, type AdoptionRecord, parseAdoption } from '../../unclaimed/read-claim-facts';
 import {
@@ -42,6 +43,8 @@ export async function applyAdoption(client: ObjectClient, plan: AdoptionPlan): P
     bind: () => adoption.bind(),
     finish: () => adoption.finish(),
   };
+  const claim = { metadata: parseKey(plan.claim), spec: { resources: { requests: { storage: plan.size } } } };
+  if (plan.steps.includes('record')) await checkClaimQuotas(client, [claim]);
   for (const step of plan.steps) await steps[step]();
 }
 

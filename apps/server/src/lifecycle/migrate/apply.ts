@@ -2,6 +2,7 @@ import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { ignoring, objectKey, parseKey, terminalText, UserError } from '#machinery';
 import { newPersistentVolume, replicatedVolumes } from '#volumes/replicated';
+import { checkClaimQuotas } from '../../volume-objects/claim-quotas';
 import {
   createBoundClaim,
   deleteClaim,
@@ -51,6 +52,7 @@ export async function applyMigration(
       });
     },
   };
+  if (plan.steps.includes('release')) await checkClaimQuotas(client, [record.claim]);
   for (const step of plan.steps) await steps[step]();
 }
 
