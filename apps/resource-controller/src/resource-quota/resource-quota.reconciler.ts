@@ -27,6 +27,8 @@ import { LimitedCustomResources } from './limited-custom-resources';
 
 /** Upstream's interval for counting the usage again without an event. */
 const RESYNC_MS = 300_000;
+/** The gateway adds nothing before the limits are in the status, so the first count can miss a new object. */
+const RECOUNT_MS = 5_000;
 
 type Quota = Stored<ResourceQuota>;
 
@@ -88,7 +90,7 @@ export class ResourceQuotaReconciler implements Reconciler<ResourceQuota> {
     // Also if nothing has changed. The gateway may have added something that the quota's cache does not show yet, although
     // the other caches do. Then this write fails, and the usage is counted again.
     await this.client.update(resources.resourceQuotas, { ...quota, status }, { subresource: 'status' });
-    return { requeueAfterMs: RESYNC_MS };
+    return { requeueAfterMs: deepEqualSemantic(quota.status?.hard, status.hard) ? RESYNC_MS : RECOUNT_MS };
   }
 
   /** Counts again when objects are deleted or use less. */
