@@ -5,6 +5,7 @@ import { networkOwnerOf } from '../project';
 import { isProduction, type Manifest, type ProjectContext, ServiceContext } from './context';
 import { exposedPortsOf, virtualPortsOf } from './names';
 import { policy } from './networks';
+import { isCopiedFile } from './project-directories';
 
 /** How long a replaced pod keeps serving, until every server has stopped sending it requests. */
 const DRAIN_SECONDS = 5;
@@ -37,7 +38,7 @@ function behindIngress(context: ServiceContext): Service {
     .filter(([member]) => networkOwnerOf(project.services, member) === name)
     .some(
       ([, { volumes, volumes_from: shared }]) =>
-        shared?.length || volumes?.some((one) => one.type !== 'tmpfs' && !one.read_only),
+        shared?.length || volumes?.some((one) => one.type !== 'tmpfs' && !one.read_only && !isCopiedFile(context, one)),
     );
   if (hasData && deploy?.update_config?.order === undefined)
     context.warn(

@@ -53,10 +53,10 @@ function reportPublicPorts(context: ServiceContext, ports: readonly Port[]): voi
   if (context.service.network_mode === 'host')
     context.warn('network_mode', 'every port on which the service listens is public; remove this key to close them');
   for (const port of ports.filter(({ host_ip: address = '' }) => !/^(127\.|::1$)/.test(address))) {
-    const where = `${hostAddressOf(port) ?? 'all addresses'}, port ${hostPortOf(port) ?? 'chosen by the cluster'}`;
+    const where = `port ${hostPortOf(port) ?? 'chosen by the cluster'} of ${hostAddressOf(port) ?? 'the servers'}`;
     const closed = `127.0.0.1:${hostPortOf(port) ?? port.target}:${port.target}`;
     const advice = `to close it, remove it or write "${closed}"; other services still reach it`;
-    context.warn('ports', `${port.target}/${port.protocol ?? 'tcp'} is public (${where}); ${advice}`, port);
+    context.warn('ports', `${port.target}/${port.protocol ?? 'tcp'} is public at the ${where}; ${advice}`, port);
   }
 }
 

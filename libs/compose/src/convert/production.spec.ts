@@ -24,6 +24,13 @@ describe.each([
     expect(() => convert({ 'compose.yaml': file, 'data/rows': '1' }, target)).toThrow('would not have the files of');
   });
 
+  it('starts the new version of a site first if its only mount is a copied file', () => {
+    const file =
+      'services: { web: { image: web, volumes: [./site.conf:/etc/site.conf], x-nestor: { domain: a.example, port: 80 } } }';
+    const { services } = convert({ 'compose.yaml': file, 'site.conf': 'listen 80;' }, target);
+    expect(services[0]?.workload.spec).toMatchObject({ strategy: { type: 'RollingUpdate' } });
+  });
+
   it('keeps the claim when the directory gets files on this machine', () => {
     const first = convert(data, target);
     const claims = new Map(claimsOf(first).map(({ metadata: { name } }) => [name, `shop_${name}`]));

@@ -15,6 +15,11 @@ export function isProjectPath({ project, target }: Omit<ProjectContext, 'warn'>,
   return relativeSource in mount || isWithin(mount.source ?? '', project.directory);
 }
 
+/** Whether a mount gets a read-only copy of one file, even without `:ro`. */
+export function isCopiedFile(context: ServiceContext, mount: Mount): boolean {
+  return isProjectPath(context, mount) && contentAt(mount.source ?? '') === 'file' && !earlierPathOf(context, mount);
+}
+
 /** Turns writable directories without files into named volumes. Paths that an older version has mounted stay on the node. */
 export function withDirectoryVolumes(parent: ProjectContext): ProjectContext {
   const { project, target } = parent;
@@ -44,7 +49,7 @@ export function withDirectoryVolumes(parent: ProjectContext): ProjectContext {
     const key = keyOf(root);
     const labels = { ...volumes[key]?.labels, [directoryLabel]: 'true' };
     volumes[key] = { name: `${project.name}_${key}`, external: false, ...volumes[key], labels };
-    context.warn('volumes', `${root} is the volume ${key} there, without files of this machine or the node`, mount);
+    context.warn('volumes', `the cluster keeps the data of ${root} in the volume ${key}, which starts empty`, mount);
     const subpath = posixRelative(root, resolvePath(mount.volume?.subpath ?? '.', source)) || undefined;
     return { ...mount, type: 'volume', source: key, volume: { nocopy: true, subpath } };
   };
