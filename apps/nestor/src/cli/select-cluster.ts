@@ -69,7 +69,10 @@ async function selectByFlags(command: Command, path: string): Promise<boolean> {
   if (directory !== undefined) command.setOptionValue('dataDir', directory.root);
   if (hasOption(command, '--kubeconfig')) command.setOptionValue('isRemote', directory === undefined);
   else if (directory !== undefined) command.setOptionValue('context', undefined);
-  else throw new UserError(`the context ${context} is not for a cluster on this machine; nestor list prints those`);
+  else
+    throw new UserError(
+      `the context ${context} is not for a cluster on this machine; run this command on one of its machines, or see nestor list`,
+    );
   return true;
 }
 

@@ -43,7 +43,9 @@ export async function withCluster<T>(options: ClusterOptions, use: (cluster: Clu
       throw new UserError(`the cluster at ${access.server} does not respond; see ${commandFor(directory, 'status')}`);
     const lacksRole = hasReason(error, 'Forbidden') && /cannot \w+ resource/.test(errorMessage(error));
     if (options.namespace === undefined && lacksRole)
-      throw new UserError(`${errorMessage(error)}; if your role is limited to one namespace, add --namespace`);
+      throw new UserError(
+        `${errorMessage(error)}; changes need the role edit, and if your role is limited to one namespace, add --namespace`,
+      );
     throw error instanceof ApiError ? new UserError(error.message, { cause: error }) : error;
   } finally {
     await client.close();

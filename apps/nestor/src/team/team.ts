@@ -1,6 +1,6 @@
 import { domainToASCII } from 'node:url';
 import { type AdministratorOptions, ClusterTeams, readCredentials, type Team, withCluster } from '#cluster';
-import { ApiError, isDns1123Label, terminalText, UserError } from '#machinery';
+import { ApiError, errorMessage, isDns1123Label, terminalText, UserError } from '#machinery';
 import { alignColumns, type OutputOptions, printJson } from '#terminal';
 
 type Lists = 'domain' | 'namespace' | 'removeDomain' | 'removeNamespace' | 'quota';
@@ -73,8 +73,12 @@ async function changeTeam({ name, ...before }: Team, options: ChangeOptions): Pr
     (warning) => refused.push(warning),
   );
   refused.push(...exceeded);
-  if (refused.length > 0) console.log('These keep running, but would be refused when they are created again:');
+  if (refused.length > 0) console.log('These stay, but would be refused when they are created again:');
   for (const line of refused) console.log(`  ${terminalText(line)}`);
+  if (refused.some((line) => line.includes('hostPort')))
+    console.log(
+      'Host ports close at once. For a Compose project, run nestor compose up afterwards, which publishes them through a Service.',
+    );
   if (options.dryRun)
     return console.log(`${refused.length === 0 ? 'No object would be refused. ' : ''}Nothing was changed.`);
   if (refused.length > 0 && !options.force)
@@ -125,7 +129,10 @@ async function withTeams<T>(
 ): Promise<T> {
   return withCluster(await readCredentials(options), (client) => use(new ClusterTeams(client)), onWarning).catch(
     (error: unknown) => {
-      throw error instanceof ApiError ? new UserError(error.message, { cause: error }) : error;
+      const advice = /cannot list resource/.test(errorMessage(error))
+        ? '; members see their limits with kubectl describe quota'
+        : '';
+      throw error instanceof ApiError ? new UserError(error.message + advice, { cause: error }) : error;
     },
   );
 }
