@@ -1,4 +1,4 @@
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
@@ -39,6 +39,24 @@ describe('a log in CRI format', () => {
     expect(await read({ tailLines: 1 })).toBe('other\n');
     expect(await read({ stream: 'Stdout', limitBytes: 3 })).toBe('one');
     expect(await read({ since: Date.parse('2027-01-01') })).toBe('');
+  });
+
+  test('ends although the container fills new files faster than the client reads', async () => {
+    writeFileSync(file, `${stamp} stdout F old\n`);
+    const lines: string[] = [];
+    const output = new Writable({
+      highWaterMark: 0,
+      write(chunk: Buffer, _encoding, done) {
+        if (lines.push(chunk.toString()) < 3) {
+          renameSync(file, `${file}.1`);
+          writeFileSync(file, `${stamp} stdout F new\n`);
+        }
+        setImmediate(done);
+      },
+    });
+    const source = { file, clock: systemClock, isComplete: () => Promise.resolve(false) };
+    await copyLog(source, { follow: false, timestamps: false }, { stdout: output, stderr: output });
+    expect(lines).toEqual(['old\n']);
   });
 
   test('returns no more than the requested last lines while the container writes', async () => {

@@ -33,13 +33,18 @@ export async function copyLog(
   signal?: AbortSignal,
 ): Promise<void> {
   if (isAborted(signal) || options.limitBytes === 0) return;
-  let toSkip = options.tailLines === undefined ? 0 : (await countLines(source, options, signal)) - options.tailLines;
+  // Without `follow`, only these files are read. A reader would never catch up with a container that floods its log.
+  const files = await filesAfter(source.file, undefined);
   // The container may write more lines after they were counted.
   let linesLeft = options.follow ? Infinity : (options.tailLines ?? Infinity);
   let budget = options.limitBytes ?? Infinity;
   const isOpen = { stdout: false, stderr: false };
   try {
-    for await (const { time, stream, text } of selected(source, options, signal)) {
+    let toSkip =
+      options.tailLines === undefined ? 0 : (await countLines(linesIn(files, signal), options)) - options.tailLines;
+    if (options.follow) for (const file of files.splice(0)) await file.close();
+    const lines = options.follow ? followLines(source, signal) : linesIn(files, signal);
+    for await (const { time, stream, text } of selected(lines, options)) {
       const isContinued = isOpen[stream];
       const endsLine = text[text.length - 1] === newline;
       isOpen[stream] = !endsLine;
@@ -56,23 +61,21 @@ export async function copyLog(
     }
   } catch (error) {
     if (!isAborted(signal)) throw error;
+  } finally {
+    for (const file of files) await file.close();
   }
 }
 
-async function countLines(source: LogSource, options: LogOptions, signal: AbortSignal | undefined): Promise<number> {
+async function countLines(lines: AsyncIterable<Buffer>, options: LogOptions): Promise<number> {
   let count = 0;
-  for await (const { text } of selected(source, { ...options, follow: false }, signal)) {
+  for await (const { text } of selected(lines, options)) {
     if (text[text.length - 1] === newline) count++;
   }
   return count;
 }
 
-async function* selected(
-  source: LogSource,
-  { follow, since, stream = 'All' }: LogOptions,
-  signal: AbortSignal | undefined,
-): AsyncGenerator<Entry> {
-  for await (const line of linesOf(source, follow, signal)) {
+async function* selected(lines: AsyncIterable<Buffer>, { since, stream = 'All' }: LogOptions): AsyncGenerator<Entry> {
+  for await (const line of lines) {
     const entry = parseEntry(line);
     if (entry === undefined) continue;
     if (stream !== 'All' && entry.stream !== stream.toLowerCase()) continue;
@@ -104,10 +107,17 @@ function headOf(line: Buffer): [string, string, string, number] {
   return [fields[0] ?? '', fields[1] ?? '', fields[2] ?? '', start];
 }
 
-/** The lines of the rotated files and of the log. With `follow`, continues across later rotations until the log is complete. */
-async function* linesOf(
+async function* linesIn(files: readonly LogFile[], signal: AbortSignal | undefined): AsyncGenerator<Buffer> {
+  const lines = new Lines();
+  for (const file of files) {
+    file.offset = 0;
+    if (!isAborted(signal)) yield* lines.of(file);
+  }
+}
+
+/** The lines of the rotated files and of the log. Continues across later rotations until the log is complete. */
+async function* followLines(
   { file, clock, isComplete }: LogSource,
-  follow: boolean,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Buffer> {
   const lines = new Lines();
@@ -116,7 +126,7 @@ async function* linesOf(
   try {
     while (!isAborted(signal)) {
       // Checked before reading: if the log is complete now, the read below reaches its end.
-      const isLast = !follow || (await isComplete());
+      const isLast = await isComplete();
       if (current !== undefined) yield* lines.of(current);
       later = await filesAfter(file, current?.inode);
       if (later.length === 0) {
@@ -174,7 +184,7 @@ class Lines {
 }
 
 class LogFile {
-  private offset = 0;
+  offset = 0;
 
   private constructor(
     private readonly handle: FileHandle,
