@@ -72,7 +72,10 @@ export class ResourceMeter {
       if (!applies || gracePeriodMs > 0 || observations[signal] === undefined) return [];
       const { available, capacity } = observations[signal];
       const threshold = resolveAmount(amount, capacity);
-      const margin = Math.max(2 * threshold, this.config.reserved ? resolveAmount(serverMargin, capacity) : 0);
+      // At twice the threshold, servers give up the data of deleted claims. A writer must have stopped before that.
+      const margin = this.config.reserved
+        ? Math.max(3 * threshold, resolveAmount(serverMargin, capacity))
+        : 2 * threshold;
       return { unit: unitOf(signal), available, threshold, margin };
     });
   }
