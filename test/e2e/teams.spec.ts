@@ -200,7 +200,7 @@ describe('nestor team', () => {
 
     await expect(addTeam('old', options)).rejects.toThrow('--force');
     expect(printed.join('\n')).toMatch(
-      /Ingress old\/app.*old\.test.*\n.*externalIPs.*\n.*CronJob.*hostNetwork.*\n.*uses 20Gi/,
+      /Ingress old\/app.*old\.test.*\n.*externalIPs.*\n.*CronJob.*hostNetwork.*\n.*needs 20Gi/,
     );
     await addTeam('old', { ...options, dryRun: true, force: true });
     expect(await labelsOf('old')).toEqual({ 'kubernetes.io/metadata.name': 'old' });
@@ -229,6 +229,25 @@ describe('nestor team', () => {
     expect((await admin.list(resources.resourceQuotas, { namespace: 'lab' })).items).toEqual([]);
     expect((await admin.list(resources.pods, { namespace: 'lab' })).items).toHaveLength(1);
     expect(await labelsOf('lab-b')).toMatchObject({ 'pod-security.kubernetes.io/enforce': 'restricted' });
+  });
+
+  it('counts the default limits of containers in the preview of a memory limit', async () => {
+    await addTeam('tight', options);
+    await admin.create(resources.pods, {
+      metadata: { namespace: 'tight', name: 'web' },
+      spec: { containers: [container] },
+    });
+    await expect(setTeam('tight', { ...options, memory: '500Mi' })).rejects.toThrow('--force');
+    expect(printed.at(-1)).toContain('needs 512Mi of limits.memory');
+  });
+
+  it('gives a member a further namespace, with the same token', async () => {
+    await addTeam('wide', { ...options, namespace: ['wide-a', 'wide-b'] });
+    const member = await addUser('member', 'edit', 'wide-a');
+    const read = () => member.list(resources.secrets, { namespace: 'wide-b' });
+    await expect(read()).rejects.toThrow('cannot list');
+    await new ClusterUsers(admin).grant('member', 'edit', 'wide-b');
+    await eventually(read);
   });
 
   it("does not hold up the deletion of a team's namespace", async () => {

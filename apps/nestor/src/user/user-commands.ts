@@ -18,6 +18,11 @@ export function addUserCommands(root: Command): void {
     .option('--server <url>', "URL of the API in the kubeconfig (default: the administrator's)")
     .addHelpText('after', '\nExample:\n  nestor user add ann --role edit --namespace shop > ann.kubeconfig')
     .action(lazyCommand(async () => (await import('./user.js')).addUser));
+  command('grant', 'give a user a role in a further namespace; their kubeconfig stays valid')
+    .argument('<user>', 'name of the user')
+    .requiredOption('--role <role>', 'as for nestor user add')
+    .requiredOption('-n, --namespace <name>', 'where the role applies')
+    .action(lazyCommand(async () => (await import('./user.js')).grantRole));
   command('list', 'print the users and their roles')
     .alias('ls')
     .addOption(outputOption())

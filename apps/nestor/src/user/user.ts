@@ -38,6 +38,17 @@ export async function addUser(name: string, options: AddUserOptions): Promise<vo
     console.error(`# ${await withUsers(access, (users) => users.describeReach(namespace))}`);
 }
 
+export async function grantRole(
+  name: string,
+  options: AdministratorOptions & Record<'role' | 'namespace', string>,
+): Promise<void> {
+  const { role, namespace } = options;
+  await withUsers(await readCredentials(options), async (users) => {
+    await users.grant(name, role, namespace);
+    console.log(`${name} has the role ${role} in ${namespace}. ${await users.describeReach(namespace)}`);
+  });
+}
+
 export async function listUsers(options: AdministratorOptions & OutputOptions): Promise<void> {
   const found = await withUsers(await readCredentials(options), (users) => users.list());
   if (options.output === 'json') return printJson(found);

@@ -1,4 +1,4 @@
-import { allResources, type Resource, type ResourceQuota, resources } from '#api';
+import { allResources, type Pod, type Resource, type ResourceQuota, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
   applyMergePatch,
@@ -36,6 +36,8 @@ const defaultLimits: Limits = {
   'count/ingresses.networking.k8s.io': '100',
   'count/jobs.batch': '500',
 };
+const defaultCpuRequest = { cpu: '50m' };
+const defaultMemoryLimit = { memory: '512Mi' };
 const podSecurity = 'pod-security.kubernetes.io';
 const WAIT_SECONDS = 30;
 
@@ -77,13 +79,15 @@ export class ClusterTeams {
           async (one) =>
             [
               { group: one.group, resource: one.plural },
-              (await this.client.list(one as Resource<KubernetesObject>, { namespace })).items,
+              (await this.client.list(one as Resource<KubernetesObject>, { namespace })).items.map((item) =>
+                one.kind === 'Pod' ? withDefaults(item) : item,
+              ),
             ] as const,
         ),
       );
       for (const [name, used] of exceededLimits({ spec: { hard } }, objects, { nowMs: Date.now() })) {
         exceeded.push(
-          `the namespace ${namespace} uses ${used} of ${name}, and the limit is ${hard[name]}; --quota ${name}=${used} raises it`,
+          `the namespace ${namespace} needs ${used} of ${name}, and the limit is ${hard[name]}; --quota ${name}=${used} raises it`,
         );
       }
     }
@@ -98,11 +102,11 @@ export class ClusterTeams {
       await this.labelNamespace(team, namespace, false);
       // A quota for CPU or memory refuses containers that state none.
       const defaultRequest = {
-        ...(hard['requests.cpu'] && { cpu: '50m' }),
+        ...(hard['requests.cpu'] && defaultCpuRequest),
         ...(hard['limits.memory'] && { memory: '64Mi' }),
       };
       const limits = [
-        { type: 'Container', defaultRequest, default: hard['limits.memory'] ? { memory: '512Mi' } : undefined },
+        { type: 'Container', defaultRequest, default: hard['limits.memory'] ? defaultMemoryLimit : undefined },
       ];
       if (jsonEquals(defaultRequest, {})) await ignoring(this.client.delete(resources.limitRanges, key), 'NotFound');
       else await this.write(resources.limitRanges, { metadata: key, spec: { limits } });
@@ -182,4 +186,13 @@ export class ClusterTeams {
     if (await ignoring(this.client.create(resource, object), 'AlreadyExists')) return;
     await this.client.patch(resource, objectKey(object), 'json', [{ op: 'add', path: '/spec', value: object.spec }]);
   }
+}
+
+/** The pod as its replacement would be, with the defaults of the team's LimitRange. */
+function withDefaults(pod: DeepReadonly<Pod>): DeepReadonly<Pod> {
+  const containers = (pod.spec?.containers ?? []).map(({ name, resources: { requests, limits } = {} }) => ({
+    name,
+    resources: { requests: { ...defaultCpuRequest, ...requests }, limits: { ...defaultMemoryLimit, ...limits } },
+  }));
+  return { ...pod, spec: { ...pod.spec, containers } };
 }

@@ -62,6 +62,22 @@ export class ClusterUsers {
     }
   }
 
+  /** Gives an existing user a role in a further namespace. @throws UserError */
+  async grant(name: string, role: string, namespace: string): Promise<void> {
+    const user = (await this.list()).find((one) => one.name === name);
+    if (user === undefined) throw new UserError(`there is no user ${name}; create one with nestor user add`);
+    if (
+      await ignoring(
+        this.client.create(resources.roleBindings, await this.bindingFor(name, role, namespace)),
+        'AlreadyExists',
+      )
+    )
+      return;
+    throw new UserError(
+      `${name} has a role in ${namespace}; end it with: kubectl delete rolebinding nestor-user:${name} -n ${namespace}`,
+    );
+  }
+
   /** What a user who may deploy to the namespace can reach beyond it. */
   async describeReach(name: string): Promise<string> {
     const namespace = await this.client.get(resources.namespaces, { namespace: '', name });
@@ -106,7 +122,9 @@ export class ClusterUsers {
     const metadata = { namespace: HOME, name, labels: { [LABEL]: name } };
     const request = client.create(resources.serviceAccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata });
     if ((await ignoring(request, 'AlreadyExists')) === undefined)
-      throw new UserError(`the name ${name} is taken; choose another, or run nestor user remove ${name} first`);
+      throw new UserError(
+        `the name ${name} is taken; choose another, add a namespace with nestor user grant, or run nestor user remove ${name} first`,
+      );
   }
 
   private async bindingFor(name: string, role: string, namespace: string | undefined): Promise<Binding> {
