@@ -105,9 +105,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
   private refreshTimer: Timer | undefined;
   private updating: Promise<void> | undefined;
   private isStale = false;
-  private isStopped = false;
-  private stop!: () => void;
-  private readonly stopped = new Promise<void>((resolve) => (this.stop = resolve));
+  private readonly stopping = new AbortController();
 
   constructor(
     @InjectConfig() private readonly config: IngressConfig,
@@ -208,8 +206,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
   }
 
   async onApplicationShutdown(): Promise<void> {
-    this.isStopped = true;
-    this.stop();
+    this.stopping.abort();
     for (const remove of this.removals) remove();
     this.timer?.cancel();
     this.refreshTimer?.cancel();
@@ -251,7 +248,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
 
   private schedule(afterMs: number): void {
     this.isStale = true;
-    if (this.isStopped || this.updating !== undefined) return;
+    if (this.stopping.signal.aborted || this.updating !== undefined) return;
     this.timer ??= this.dependencies.clock.setTimer(afterMs, () => this.beginUpdate());
   }
 
@@ -261,7 +258,8 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     this.isStale = false;
     this.updating = this.update()
       .catch((error: unknown) => {
-        this.dependencies.logger.warn({ err: error }, 'cannot update the routing table yet');
+        if (!this.stopping.signal.aborted)
+          this.dependencies.logger.warn({ err: error }, 'cannot update the routing table yet');
         return retryMs;
       })
       .then((wait) => {
@@ -274,9 +272,8 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
   private async update(): Promise<number | undefined> {
     const informers = [this.ingresses, this.classes, this.namespaces, this.services, this.slices];
     // Waits for complete caches: hosts whose rules are missing from the table would get 404.
-    const synced = Promise.all([...informers.map((informer) => informer.waitFor(0)), this.gateways.synced()]);
-    await Promise.race([synced, this.stopped]);
-    if (this.isStopped) return undefined;
+    const synced = () => Promise.all([...informers.map((informer) => informer.waitFor(0)), this.gateways.synced()]);
+    await unlessAborted(this.stopping.signal, synced);
     const own = new OwnClasses(this.classes.lister.list());
     const ingresses = this.ingresses.lister.list().filter((ingress) => own.include(ingress));
     const cluster = this.gateways.objects();
@@ -355,7 +352,8 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
       })
       .catch((error: unknown) => this.dependencies.logger.warn({ err: error }, 'cannot read Secrets or ConfigMaps'))
       .finally(() => {
-        if (!this.isStopped) this.refreshTimer = this.dependencies.clock.setTimer(refreshMs, () => this.refresh());
+        if (!this.stopping.signal.aborted)
+          this.refreshTimer = this.dependencies.clock.setTimer(refreshMs, () => this.refresh());
       });
   }
 
