@@ -41,7 +41,7 @@ export class RemoteCommands {
   ) {}
 
   /** /exec: runs a command in a container. The result is a Status on the error channel. */
-  exec({ parameters, query }: RouteRequest): StreamHandler {
+  async exec({ parameters, query }: RouteRequest): Promise<StreamHandler> {
     const command = query.getAll('command');
     const user = command[0]?.startsWith(execUserPrefix) ? command.shift()?.slice(execUserPrefix.length) : undefined;
     const streams = streamsOf(query);
@@ -51,10 +51,11 @@ export class RemoteCommands {
     }
     const pod = this.finder.pod(parameters);
     if (user !== undefined) checkUserChange(pod, parameters.container ?? '', query);
+    // Before the upgrade: kubectl 1.32 can miss a status that follows it at once, and then reports success.
+    const { id } = await this.finder.running(parameters);
     return async (socket) => {
       const channels = opened(socket, streams);
       try {
-        const { id } = await this.finder.running(parameters);
         const exitCode = await this.runtime.exec(id, {
           command,
           ...(user && { user }),

@@ -358,6 +358,16 @@ describe("the node's HTTPS server", () => {
     expect(refused).toBe(400);
   });
 
+  it('refuses a command for a container that does not run before the upgrade', async () => {
+    const list = jest.spyOn(runtime, 'listContainers').mockResolvedValue([]);
+    const refused = await new Promise((resolve) => {
+      connect('/exec/default/web/main?command=id&output=1', 'v5.channel.k8s.io')
+        .on('open', () => resolve(101))
+        .on('unexpected-response', (_, response) => resolve(response.statusCode));
+    }).finally(() => list.mockRestore());
+    expect(refused).toBe(404);
+  });
+
   it('refuses even an administrator another user in a container with runAsNonRoot', async () => {
     const path = '/exec/default/web/main?command=nestor.dev/user=0&command=id&output=1&administrator=1';
     const refused = await new Promise((resolve) => {

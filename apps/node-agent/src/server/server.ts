@@ -150,7 +150,7 @@ export class NodeServer implements OnModuleInit, OnModuleDestroy {
     if (name === 'podTunnel') return this.forwarder.tunnel(route, socket, head);
     if (name !== 'exec' && name !== 'attach' && name !== 'portForward')
       throw new HttpFailure(404, '404 page not found');
-    const start = name === 'portForward' ? this.forwarder.portForward(route) : this.commands[name](route);
+    const start = name === 'portForward' ? this.forwarder.portForward(route) : await this.commands[name](route);
     // The protocol name has a slash, which RFC 6455 does not allow and `ws` rejects. It is therefore negotiated here.
     if (request.headers['sec-websocket-protocol'] === tunnelProtocol) {
       this.tunnels.add(request);
