@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { resources } from '#api';
+import { buildCrd, declareCustomResource, openObject, resources } from '#api';
 import { type ClosableObjectClient, createKubeconfigClient, loadKubeconfig } from '#client';
 import { ClusterUsers } from '#cluster';
 import { Cluster } from 'nestor/testing';
@@ -99,6 +99,24 @@ describe('domains', () => {
       'Ingress plain/served would lose',
     );
     await expect(labelsOf('late')).rejects.toThrow('not found');
+  });
+
+  it('applies to the routes of the Gateway API', async () => {
+    const type = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute' };
+    const routes = declareCustomResource(type.apiVersion, type.kind, { namespaced: true });
+    const crd = buildCrd(routes, openObject({}), []);
+    const annotations = { 'api-approved.kubernetes.io': 'unapproved' };
+    await admin.create(resources.customResourceDefinitions, { ...crd, metadata: { ...crd.metadata, annotations } });
+    const route = (host: string) => ({
+      ...type,
+      metadata: { namespace: 'plain', name: host },
+      spec: { hostnames: [host] },
+    });
+    await eventually(() => admin.create(routes, route('routed.test')));
+    await expect(admin.create(routes, route('shop.example.com'))).rejects.toThrow('belongs to the team shop');
+    await expect(addTeam('late', { ...options, domain: ['routed.test'] })).rejects.toThrow(
+      'HTTPRoute plain/routed.test would lose',
+    );
   });
 
   it('warns about a host of another namespace, and refuses it for a Compose project', async () => {
