@@ -103,13 +103,17 @@ describeWith(['nats', 'root', 'ip', 'postgres', 'haproxy', 'nginx'], 'the ingres
     );
   });
 
-  it('fails its health check before it stops, and lets nginx serve without the PROXY protocol', async () => {
-    const change = sh('nestor server config unset components.ingress.INGRESS_USE_PROXY_PROTOCOL');
-    await eventually(() => expect(curl(ann, '10.0.0.11/nestor-healthz')).rejects.toThrow('error: 503'), 60_000);
-    expect(await curl(ann, '10.0.0.11')).toBe(ann);
-    await change;
+  it('lets nginx serve without the PROXY protocol', async () => {
+    await sh('nestor server config unset components.ingress.INGRESS_USE_PROXY_PROTOCOL');
     await eventually(async () => expect(await sh('ss -Hltnp sport = 80')).toMatch(/nginx/), 30_000);
     await eventually(async () => expect(await curl(ann, '10.0.0.12:83/private')).toBe(ann), 30_000);
     expect(await curl(ann, '10.0.0.12:83')).toBe(ann);
+  });
+
+  it('fails its health check before it stops without a successor', async () => {
+    const stopped = lab.supervisors.get('host1')!.stop('SIGINT');
+    await eventually(() => expect(curl(ann, '10.0.0.11/nestor-healthz')).rejects.toThrow('error: 503'));
+    expect(await curl(ann, '10.0.0.11')).toBe(ann);
+    await stopped;
   });
 });
