@@ -34,7 +34,9 @@ describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'two servers and a work
   }
   /** Each pod requests all pods and both Services. A client outside requests the ingress and the node ports. */
   async function useAllPaths(): Promise<void> {
-    const services = Array<string>(6).fill('confidential-name-pod,confidential-name-host');
+    // Full names: after a timeout a resolver would try the bare name, which cluster DNS forwards like any outside name.
+    const names = ['pod', 'host'].map((kind) => `confidential-name-${kind}.default.svc.cluster.local.`);
+    const services = Array<string>(6).fill(names.join());
     for (const { spec, status } of pods) {
       const addresses = pods
         .filter((other) => !(spec?.hostNetwork && other.spec?.hostNetwork))
