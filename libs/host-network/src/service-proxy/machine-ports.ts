@@ -66,6 +66,7 @@ export class MachinePorts {
     const decisions = () => [this.guard, [...this.refused], [...this.otherMachines]];
     const poll = (): void => {
       timer = this.deps.clock.setTimer(POLL_MS, poll);
+      if (!this.config.members && this.guard.keptSockets.length === 0 && this.listClaims().length === 0) return;
       const before = decisions();
       this.update().then(
         () => jsonEquals(before, decisions()) || onChange(),

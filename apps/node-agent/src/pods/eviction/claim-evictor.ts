@@ -104,7 +104,7 @@ export class ClaimEvictor {
     this.dueAt = start + Math.max(periodMs, (this.clock.monotonic() - start) / countingShare);
     this.countedLevels = levelsBefore;
     // The disk may have become low during the count.
-    const levels = await this.meter.diskLevels(await this.meter.observe());
+    const levels = claims.length === 0 ? levelsBefore : await this.meter.diskLevels(await this.meter.observe());
     const onDisk = claims.filter(({ isOnNodeDisk }) => isOnNodeDisk);
     const stopping = levels.flatMap((level, index) => {
       const taken = (this.baselineLevels[index] ?? level).available - level.available;
