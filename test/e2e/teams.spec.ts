@@ -103,7 +103,7 @@ describe('domains', () => {
 
   it('applies to the routes of the Gateway API', async () => {
     const type = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute' };
-    const routes = declareCustomResource(type.apiVersion, type.kind, { namespaced: true });
+    const routes = declareCustomResource<typeof type>(type.apiVersion, type.kind, { namespaced: true });
     const crd = buildCrd(routes, openObject({}), []);
     const annotations = { 'api-approved.kubernetes.io': 'unapproved' };
     await admin.create(resources.customResourceDefinitions, { ...crd, metadata: { ...crd.metadata, annotations } });
