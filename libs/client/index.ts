@@ -28,6 +28,7 @@ export {
   findEntry,
   impersonationOf,
   KubeconfigError,
+  NoContextError,
   listIn,
   parseKubeconfig,
   textIn,

@@ -104,7 +104,7 @@ describeWith(['root', 'qemu', 'busybox'], 'the archive for arm64', () => {
       await arm.download('.kube/config', file('kubeconfig'));
       await expectWorkloadToRun();
     } finally {
-      await arm.sh('mv crun /usr/bin; nestor down --purge; rm -r .kube');
+      await arm.sh('mv crun /usr/bin; nestor down --purge');
     }
   });
 

@@ -12,6 +12,7 @@ import {
   findEntry,
   impersonationOf,
   KubeconfigError,
+  NoContextError,
   listIn,
   parseKubeconfig,
   textIn,
@@ -93,9 +94,9 @@ async function chooseContext({ kubeconfig, content, context, env = process.env }
       ? candidates.filter((file) => existsSync(file)).map(async (file) => parseKubeconfig(file, await read(file)))
       : [parseKubeconfig('the given text', content)],
   );
-  if (files.length === 0) throw new KubeconfigError(`there is no kubeconfig at ${candidates.join(' or ')}`);
+  if (files.length === 0) throw new NoContextError(`there is no kubeconfig at ${candidates.join(' or ')}`);
   const name = context ?? files.map((file) => textIn(file, 'current-context')).find(Boolean);
-  if (name === undefined) throw new KubeconfigError('the kubeconfig has no current context; choose one with --context');
+  if (name === undefined) throw new NoContextError('the kubeconfig has no current context; choose one with --context');
 
   const chosen = findEntry(files, 'context', name);
   const cluster = findEntry(files, 'cluster', textIn(chosen, 'cluster') ?? '');

@@ -5,6 +5,9 @@ export class KubeconfigError extends Error {
   override readonly name = 'KubeconfigError';
 }
 
+/** There is no kubeconfig, or it has no current context. */
+export class NoContextError extends KubeconfigError {}
+
 type Fields = Readonly<Record<string, unknown>>;
 
 /** A whole kubeconfig, or one of its contexts, clusters and users. */

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Cluster } from 'nestor/testing';
@@ -39,6 +39,25 @@ describe('nestor why', () => {
       stdout: expect.stringMatching(/^No problems found.\nChecked: \d+ objects.* 0 GET requests/) as string,
       stderr: '',
     });
+  });
+
+  it('takes the cluster of this machine if kubectl has no current context', async () => {
+    const home = mkdtempSync(join(tmpdir(), 'nestor-why-'));
+    try {
+      mkdirSync(join(home, '.kube'));
+      cpSync(await cluster.writeKubeconfig(), join(home, 'kubeconfig'));
+      const askWith = (config: string) => {
+        writeFileSync(join(home, '.kube/config'), config);
+        return nestor('why deploy/web', '', { HOME: home, NESTOR_HOME: home, KUBECONFIG: '' });
+      };
+      expect(await askWith("current-context: ''")).toMatchObject({ code: 0 });
+      expect(await askWith('current-context: gone')).toMatchObject({
+        code: 2,
+        stderr: expect.stringContaining('gone'),
+      });
+    } finally {
+      rmSync(home, { recursive: true });
+    }
   });
 
   it('exits with 2 for a misspelled name', async () => {

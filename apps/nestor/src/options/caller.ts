@@ -1,20 +1,20 @@
 import { existsSync } from 'node:fs';
-import { type ClusterAccess, kubeconfigPaths, loadKubeconfig } from '#client';
+import { type ClusterAccess, loadKubeconfig, NoContextError } from '#client';
 import { type AdministratorOptions, dataDirectory } from '#cluster';
 
 /**
  * The cluster that kubectl would use. The cluster in the data directory takes its place if the command line selects it, or if
- * kubectl has no configuration.
+ * kubectl has no current context, as after `nestor down --purge`.
  */
 export function callerAccess(
   { dataDir, kubeconfig, context }: AdministratorOptions,
   isDataDirChosen: boolean,
 ): Promise<ClusterAccess> {
-  const own = dataDirectory(dataDir).kubeconfig;
-  const isConfigured = Boolean(process.env['KUBECONFIG']) || kubeconfigPaths(process.env).some(existsSync);
-  const usesOwn = isDataDirChosen || (!isConfigured && existsSync(own));
-  return loadKubeconfig({
-    context,
-    ...(kubeconfig === undefined && usesOwn ? { kubeconfig: own, isLocal: true } : { kubeconfig }),
+  const own = { kubeconfig: dataDirectory(dataDir).kubeconfig, isLocal: true, context };
+  if (kubeconfig === undefined && isDataDirChosen) return loadKubeconfig(own);
+  return loadKubeconfig({ kubeconfig, context }).catch((error: unknown) => {
+    const isFileChosen = Boolean(kubeconfig ?? process.env['KUBECONFIG']);
+    if (error instanceof NoContextError && !isFileChosen && existsSync(own.kubeconfig)) return loadKubeconfig(own);
+    throw error;
   });
 }
