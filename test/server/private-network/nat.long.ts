@@ -71,6 +71,12 @@ describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'a server whose public 
       'host7',
       `nft 'table ip blocked { chain out { type filter hook forward priority 0; udp dport 51820 drop; }; }'`,
     );
+    await expect(joinWorker(lab, 'host6')).rejects.toThrow('open 51820/udp');
+    const second = lab.start('host6', await lab.sh('host1', 'nestor token create --behind-nat'));
+    expect(await second.exitCode).toBe(1);
+    await lab.sh('host6', /nestor node reset [^,]+/.exec(second.output)![0]);
+    await lab.sh('host1', /kubectl delete node \S+/.exec(second.output)![0]);
+    expect(await lab.sh('host6', 'ip link')).not.toContain('nsv');
     await expect(joinWorker(lab, 'host4')).rejects.toThrow('open 51820/udp');
     await lab.must('host7', 'nft delete table ip blocked');
     await joinWorker(lab, 'host4');

@@ -29,7 +29,7 @@ import { lockWorker, readWorkerNetwork, writeWorkerNetwork } from '../../worker/
 import { checkedRuntime } from '../setup/machine-checks';
 import { checkWorkerSystemd, hasWorkerUnit, installWorkerUnit } from '../setup/systemd';
 import { checkKubeletMode, kubeletFileProblems } from './kubelet-checks';
-import { keepNatTunnel, openNatTunnel, reopenNatTunnel } from './nat-tunnel';
+import { keepNatTunnel, openFirstNatTunnel, reopenNatTunnel } from './nat-tunnel';
 
 export interface WorkerOptions {
   readonly dataDir: string;
@@ -171,7 +171,9 @@ async function runWorker(
       const [clusterCidr, ipv6ClusterCidr] = values.CLUSTER_CIDR;
       const network = { cluster: values.CLUSTER_NAME, clusterCidr, ipv6ClusterCidr };
       const worker = { ...network, nodeName, dataDir, servers, registration, logger, signal };
-      tunnel = await (earlier === undefined ? openNatTunnel : reopenNatTunnel)(worker);
+      // Until its agent has run and created a runtime's files, a person waits for the result.
+      const hasRun = earlier !== undefined && runtimeCandidates(dataDir).length === 1;
+      tunnel = await (hasRun ? reopenNatTunnel(worker) : openFirstNatTunnel(worker));
       settings['NAT_UPLINK'] = tunnel.uplink;
       keepNatTunnel(worker, tunnel).then(restart, (err: unknown) => logger.debug({ err }, 'the worker stops'));
     }

@@ -27,7 +27,7 @@ type NatTunnel = Awaited<ReturnType<typeof connect>>;
 const STEP_MS = 20_000;
 
 /** Registers the node, and resolves when a server responds through the tunnel. Fails with a UserError. */
-export async function openNatTunnel(worker: NatWorker): Promise<NatTunnel> {
+async function openNatTunnel(worker: NatWorker): Promise<NatTunnel> {
   const { dataDir, servers, signal } = worker;
   const access = await readCredentials({ dataDir, kubeconfig: join(identityDirectory(dataDir), 'kubelet.conf') });
   const failures = new Set<string>();
@@ -40,6 +40,14 @@ export async function openNatTunnel(worker: NatWorker): Promise<NatTunnel> {
     }
   }
   throw new UserError(`cannot open the tunnel to the servers: ${[...failures].join('; ')}`);
+}
+
+/** Tries once. A node may not delete itself, so a failure says how to undo the join. */
+export function openFirstNatTunnel(worker: NatWorker): Promise<NatTunnel> {
+  const undo = `nestor node reset --data-dir ${worker.dataDir}, and kubectl delete node ${worker.nodeName} on a server`;
+  return openNatTunnel(worker).catch((cause: unknown) => {
+    throw new UserError(`${errorMessage(cause)}\nThen repeat this command. To give up instead, run ${undo}`, { cause });
+  });
 }
 
 /** Retries until the worker stops, because the servers may be restarting. */
