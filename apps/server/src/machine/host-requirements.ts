@@ -30,6 +30,7 @@ const probes: Readonly<Record<HostUse, readonly Probe[]>> = {
   servers: [probeNats, () => recommend(['getfattr'], 'attr', 'images and backups lose file capabilities and ACLs')],
   pods: [
     probeMemory,
+    probeSysctls,
     () => probeNetwork('NAT with nftables', 'nft', NAT_PROBE),
     () => probeDevice('veth'),
     () => probeDevice('bridge'),
@@ -39,6 +40,7 @@ const probes: Readonly<Record<HostUse, readonly Probe[]>> = {
     probeDataDirectory,
     () => probeFileSystem('overlay'),
     () => recommend(['crun', 'runc'], 'crun', "pods run on Nestor's own launcher"),
+    probeOciRuntime,
     () => recommend(['script'], 'bsdutils', 'kubectl exec has no terminal'),
   ],
   VXLAN: [() => probeDevice('vxlan', 'id', '1', 'dstport', '1')],
@@ -76,6 +78,18 @@ async function probeNats(): Promise<HostFinding | undefined> {
   if (found === undefined) return { problem: `nats-server --version prints no version: ${result.text}` };
   if (compareVersions(found, OLDEST_NATS) >= 0) return undefined;
   return { problem: `nats-server ${found} is too old; it must be ${OLDEST_NATS} or later`, package: 'nats-server' };
+}
+
+async function probeOciRuntime(): Promise<HostFinding | undefined> {
+  const name = findProgram('crun') === undefined ? 'runc' : 'crun';
+  const result = await runProbe(name, '--version');
+  return result?.code ? { problem: `${findProgram(name)} fails (${result.text}); reinstall or remove it` } : undefined;
+}
+
+async function probeSysctls(): Promise<HostFinding | undefined> {
+  const mount = await runProbe('findmnt', '-fno', 'OPTIONS', '-d', 'backward', '--target', '/proc/sys/net');
+  if (!mount?.text.startsWith('ro,')) return undefined;
+  return warn('/proc/sys/net is read-only, as in a container, so the network of pods may fail; mount it writable');
 }
 
 function probeKernel(): HostFinding | undefined {

@@ -1,11 +1,12 @@
-import { ignoreMissing } from '#host';
+import { ignoreMissing, readOptional } from '#host';
+import { parseBlock } from '#network';
 import { createRunCommand, listNftTables, type RunCommand } from './command';
 
 export const FIREWALLD_TABLE = 'inet firewalld';
 /** A chain in the output of `nft list table` that drops what none of its rules accepts. */
 const droppingChain = /chain (\S+) \{\s*type filter hook (input|forward) [^;]*; policy drop;.*?^\t\}/gms;
-/** Accepts all interfaces except some, or those that match a pattern. That may include the pods' bridge. */
-const interfaceRule = /^\s*iif(name)? (!= |.*\*").*accept/m;
+/** A rule whose only condition is an interface or a source. Captures the condition, its negation and its values. */
+const plainRule = /^\s*(iif|iifname|ip6? saddr) (!= )?(\{.*?\}|\S+)(?: counter(?: packets \d+ bytes \d+)?)? accept/gm;
 /** A rule of iptables or nftables that accepts ports. */
 const acceptingRule = /\b(tcp|udp)\b.*dports? ([\d\s:,{}-]+).*accept/gi;
 
@@ -28,15 +29,29 @@ export async function adviseNftRules(
   const family = cidr.includes(':') ? 'ip6' : 'ip';
   const commands: string[] = [];
   for (const table of tables.filter((one) => new RegExp(`^(inet|${family}) (?!nestor-|firewalld$)`).test(one))) {
-    for (const [rules, chain, hook] of (await listNftRules(run, table)).matchAll(droppingChain)) {
+    const text = await listNftRules(run, table);
+    for (const [rules, chain, hook] of text.matchAll(droppingChain)) {
       // The node agent adds rules to the chains of iptables itself.
-      if (/^ip6? \w+ [A-Z]+$/.test(`${table} ${chain}`) || rules.includes(cidr)) continue;
-      if (interfaceRule.test(rules)) continue;
+      if (/^ip6? \w+ [A-Z]+$/.test(`${table} ${chain}`)) continue;
+      if (admitsPods(/\b(jump|goto) /.test(rules) ? text : rules, cidr)) continue;
       for (const match of hook === 'input' ? ['saddr'] : ['saddr', 'daddr'])
         commands.push(`sudo nft insert rule ${table} ${chain} ${family} ${match} ${cidr} accept`);
     }
   }
   return commands.length === 0 ? undefined : `add these rules, also to its configuration: ${commands.join(' && ')}`;
+}
+
+/** Whether the rules name the range of pods, or accept all packets from a wider range or from the pods' bridge, `nst…`. */
+function admitsPods(rules: string, cidr: string): boolean {
+  const pods = parseBlock(cidr)!;
+  const matches = (value: string): boolean => {
+    const block = parseBlock(value);
+    if (block === undefined) return /^"(n|ns|nst\w*)\*"$|^"nst\w+"$/.test(value);
+    return block.family === pods.family && block.first <= pods.first && pods.last <= block.last;
+  };
+  const admits = ([, condition = '', negation, values = '']: string[]): boolean =>
+    negation ? condition.startsWith('iif') : values.split(/[{},\s]+/).some(matches);
+  return rules.includes(cidr) || [...rules.matchAll(plainRule)].some(admits);
 }
 
 /**
@@ -67,6 +82,15 @@ export async function findFirewallObstacles(
       `iptables -I INPUT -p ${port.slice(-3)} --dport ${port.slice(0, -4).replace('-', ':')} -j ACCEPT`;
     if (rules.includes('-j ufw-user-input')) checkPorts('ufw', rules, (port) => `ufw allow ${port.replace('-', ':')}`);
     else checkPorts('iptables, which forgets unsaved rules at a reboot,', rules, insert);
+  }
+  // Without this file, calling iptables-legacy would load its modules.
+  const hasLegacyRules = (await readOptional('/proc/net/ip_tables_names'))?.includes('filter');
+  if (hasLegacyRules && (await read('iptables', '--version')).includes('nf_tables')) {
+    const step = 'sudo update-alternatives --set iptables /usr/sbin/iptables-legacy';
+    if (dropsByDefault(await read('iptables-legacy', '-w', '-S')))
+      findings.push(
+        `rules of iptables-legacy drop packets of pods, and iptables cannot change them. To let it: ${step}`,
+      );
   }
   for (const cidr of podCidrs) {
     const advice = await adviseNftRules(run, tables, cidr);
