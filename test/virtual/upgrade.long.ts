@@ -64,7 +64,8 @@ describeWith(['root', 'qemu', 'ip'], 'a server and a worker of 0.2.0 under syste
     const before = await onBoth(listPods);
     await onBoth('mv /opt/nestor /opt/nestor.old; mv /opt/next /opt/nestor');
     // The old version has not saved the factor of timeouts for its units.
-    await onBoth('cat /etc/environment >>"$(ls /var/lib/nestor/*/environment)"');
+    await server.sh('cat /etc/environment >>/var/lib/nestor/server/environment');
+    await worker.sh('cat /etc/environment >>.nestor/identity/environment');
     expect(await server.sh('sudo nestor upgrade')).toContain(`host2 is healthy, and runs ${version}`);
     await onBoth('rm -r /opt/nestor.old');
     await server.waitUntilHealthy();
