@@ -258,6 +258,23 @@ it('reports only the node when the pods on it fail', () => {
   ]);
 });
 
+it.each([
+  ['False', ['node-not-ready']],
+  ['True', []],
+])('judges the node by a pod with Ready=%s if it cannot read Nodes', (status, ids) => {
+  const running = pod({ ...runningFor(90), ready: true });
+  const conditions = [
+    { type: 'Ready', status },
+    { type: 'ContainersReady', status: 'True' },
+  ];
+  const objects = [
+    { ...running, status: { ...running.status, conditions } },
+    event('NodeNotReady', 'Node is not ready'),
+  ];
+  const listed = neededResources.filter(({ kind }) => kind !== 'Node');
+  expect(diagnose({ objects, listed, logs: [], now }).map(({ id }) => id)).toEqual(ids);
+});
+
 it('reports the finalizer that keeps a namespace from being deleted, and not the namespace', () => {
   const deletionTimestamp = ago(120);
   const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', deletionTimestamp } };

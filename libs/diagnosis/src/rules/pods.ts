@@ -32,6 +32,10 @@ export function podProblems(context: Context, workload: Workload, pod: Of<'Pod'>
   if (phase !== 'Failed' && node !== undefined && !isConditionTrue(node.status, 'Ready')) {
     return ofPod(problem('pod-stuck', { node: pod.spec.nodeName }, { symptomOf: refOf(node), isOnlySymptom: true }));
   }
+  // Members of a team may not read Nodes. The node controller clears only Ready, and the kubelet ContainersReady too.
+  const [lost] = node === undefined ? view.eventsOf(pod, 'NodeNotReady') : [];
+  if (lost !== undefined && !isConditionTrue(pod.status, 'Ready') && isConditionTrue(pod.status, 'ContainersReady'))
+    return ofPod(problem('node-not-ready', {}, { evidence: quote('event', `${pod.spec.nodeName}: ${lost.message}`) }));
   const problems = new Map<string, Problem>();
   for (const subject of containersInPod(workload, pod)) {
     const found = containerProblem(context, subject);
