@@ -85,5 +85,25 @@ describeWith(['nats', 'root', 'nft', 'ip', 'pebble', 'wireguard'], 'a server beh
     await worker.printed(/cannot open the tunnel/);
     await lab.must('host5', 'ip route delete unreachable 203.0.113.11');
     await worker.printed(/has joined/);
+    lab.supervisors.set('host5', worker);
+  });
+
+  it('refuses a machine with an invalid name, or with the name of a running worker', async () => {
+    const command = (await lab.sh('host1', 'nestor token create --behind-nat')).trim();
+    const readKey = () => lab.sh('host1', "kubectl get node host4 -o jsonpath='{.metadata.annotations}'");
+    const before = await readKey();
+    await expect(lab.sh('host6', `${command} --node-name a_b`)).rejects.toThrow('cannot be the name of a node');
+    await expect(lab.sh('host6', `${command} --node-name host4`)).rejects.toThrow('another machine runs as');
+    expect(await lab.sh('host6', 'ls ~/.nestor/identity')).toBe('ca.crt\n');
+    expect(await readKey()).toBe(before);
+  });
+
+  it('takes a worker back at once after a reset that has kept a volume', async () => {
+    const volume = '~/.nestor/nodes/host5/local-volumes/pvc-1';
+    await lab.supervisors.get('host5')!.stop();
+    await lab.sh('host5', `mkdir -p ${volume}; echo kept >${volume}/file; nestor node reset`);
+    await joinWorker(lab, 'host5');
+    await settle(lab, () => lab.sh('host1', 'kubectl get --raw /api/v1/nodes/host5/proxy/healthz'));
+    expect(await lab.sh('host5', `cat ${volume}/file`)).toBe('kept\n');
   });
 });

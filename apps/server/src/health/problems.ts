@@ -209,7 +209,7 @@ class ProblemFinder {
 
   private checkObjects({ nodes, unavailableApis, volumes }: ApiObjects): void {
     for (const { name, address } of nodes.filter((node) => node.isUnreachable)) {
-      const step = 'open its port 10250; if it is behind NAT, join it with nestor token create --behind-nat';
+      const step = 'check that it runs, and that its port 10250 is open or it has joined with --behind-nat';
       this.add(`nodes/${name}/unreachable`, `${name} does not respond at ${address}, so logs and exec fail`, step);
     }
     for (const node of nodes) {

@@ -1,6 +1,15 @@
 import { resources, type Taint } from '#api';
 import { type ObjectClient } from '#client';
-import { findCondition, ignoring, isQualifiedName, isValidLabelValue, UserError } from '#machinery';
+import {
+  findCondition,
+  ignoring,
+  isQualifiedName,
+  isValidLabelValue,
+  pollUntil,
+  scaleTimeout,
+  systemClock,
+  UserError,
+} from '#machinery';
 
 /** What `--node-label` and `--node-taint` ask for. */
 export interface Registration {
@@ -52,10 +61,27 @@ export async function registerNode(
   ];
 }
 
+/** A kubelet renews its Lease every 10 s. */
+const HEARTBEAT_MS = scaleTimeout(12_000);
+
+async function readHeartbeat(client: ObjectClient, name: string): Promise<string | undefined> {
+  const lease = await ignoring(client.get(resources.leases, { namespace: 'kube-node-lease', name }), 'NotFound');
+  return lease?.spec?.renewTime;
+}
+
+/** Waits for a heartbeat if the Node is ready, because it stays so for a while after its agent has stopped. */
+export async function hasRunningAgent(client: ObjectClient, name: string, signal: AbortSignal): Promise<boolean> {
+  const node = await ignoring(client.get(resources.nodes, { namespace: '', name }), 'NotFound');
+  if (findCondition(node?.status, 'Ready')?.status !== 'True') return false;
+  const last = await readHeartbeat(client, name);
+  const isRenewed = async (): Promise<boolean> => (await readHeartbeat(client, name)) !== last;
+  return Boolean(await pollUntil(systemClock, { timeoutMs: HEARTBEAT_MS, intervalMs: 500, signal }, isRenewed));
+}
+
 /** Empty if the node is ready, and its agent has sent a heartbeat after `since`, which is a time on the node's own clock. */
 export async function agentProblems(client: ObjectClient, name: string, since: number): Promise<string[]> {
-  const lease = await ignoring(client.get(resources.leases, { namespace: 'kube-node-lease', name }), 'NotFound');
-  if (!(Date.parse(lease?.spec?.renewTime ?? '') > since)) return ['its node agent has sent no heartbeat yet'];
+  if (!(Date.parse((await readHeartbeat(client, name)) ?? '') > since))
+    return ['its node agent has sent no heartbeat yet'];
   const ready = findCondition((await client.get(resources.nodes, { namespace: '', name })).status, 'Ready');
   return ready?.status === 'True' ? [] : [`its node is not ready: ${ready?.message ?? 'it has no status'}`];
 }

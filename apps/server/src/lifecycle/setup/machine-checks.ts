@@ -99,7 +99,7 @@ export async function checkedRuntime(wanted: RuntimeOption): Promise<ServerIdent
   } catch (error) {
     if (!(error instanceof RuntimeError) || error.code !== 'unavailable') throw error;
     if (wanted === 'auto') return 'native';
-    throw new UserError(`Docker is not available (${error.message}); start it, or install crun and omit --runtime`);
+    throw new UserError(`Docker is not available (${error.message}); start it, or use --runtime native`);
   } finally {
     docker.close();
   }

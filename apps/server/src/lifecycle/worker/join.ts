@@ -1,18 +1,17 @@
-import { hostname } from 'node:os';
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type ObjectClient } from '#client';
-import { asAdministrator, dataDirectory, runtimeCandidates, type RuntimeOption, serverPorts } from '#cluster';
-import { listNodeUses, readPrivateFile, writeFileAtomically } from '#host';
 import {
-  errorMessage,
-  hasReason,
-  nodeNameOf,
-  pollUntil,
-  scaleTimeout,
-  systemClock,
-  unlessAborted,
-  UserError,
-} from '#machinery';
+  asAdministrator,
+  dataDirectory,
+  hasOnlyVolumes,
+  runtimeCandidates,
+  type RuntimeOption,
+  serverPorts,
+} from '#cluster';
+import { listNodeUses, readPrivateFile, writeFileAtomically } from '#host';
+import { errorMessage, hasReason, pollUntil, scaleTimeout, systemClock, unlessAborted, UserError } from '#machinery';
 import { tryConnect } from '#host-network';
 import { kubeconfig } from '#pki';
 import { hostAddresses, readSettings, onStopSignal, type SettingsTable } from '#process';
@@ -23,10 +22,16 @@ import { ensureNodeIdentity, KubeletFiles, type NodeIdentity } from '../../../..
 import { HostCheck } from '../../machine/host-check';
 import { restartInstalled, restartVariable, runChild } from '../../machine/restart';
 import { addUnitExemptions } from '../../machine/unit-exemptions';
-import { agentProblems, parseRegistration, registerNode, type Registration } from '../../worker/node-object';
+import {
+  agentProblems,
+  hasRunningAgent,
+  parseRegistration,
+  registerNode,
+  type Registration,
+} from '../../worker/node-object';
 import { agentProgram, identityDirectory } from '../../worker/node-process';
 import { lockWorker, readWorkerNetwork, writeWorkerNetwork } from '../../worker/worker-record';
-import { checkedRuntime } from '../setup/machine-checks';
+import { checkedName, checkedRuntime } from '../setup/machine-checks';
 import { checkWorkerSystemd, hasWorkerUnit, installWorkerUnit } from '../setup/systemd';
 import { checkKubeletMode, kubeletFileProblems } from './kubelet-checks';
 import { keepNatTunnel, openFirstNatTunnel, reopenNatTunnel } from './nat-tunnel';
@@ -109,7 +114,7 @@ async function runWorker(
   signal: AbortSignal,
   restart: () => void,
 ): Promise<void> {
-  const nodeName = options.nodeName?.toLowerCase() ?? nodeNameOf(hostname());
+  const nodeName = checkedName(options.nodeName);
   const dataDir = resolve(options.dataDir);
   const program = options.identityOnly ? undefined : agentProgram();
   const registration = parseRegistration(options.nodeLabel, options.nodeTaint);
@@ -123,7 +128,14 @@ async function runWorker(
   if (isChecked && !options.identityOnly && !process.env[restartVariable]) {
     const { RUNTIME = 'docker', OVERLAY } = { ...process.env, ...settings };
     const check = new HostCheck(dataDir);
-    await check.require(listNodeUses(options.kubelet ? 'kubelet' : RUNTIME, OVERLAY));
+    const uses = listNodeUses(options.kubelet ? 'kubelet' : RUNTIME, OVERLAY);
+    // Docker runs pods for any member of its group.
+    const withoutRoot = {
+      problem: 'the network of pods needs root; run the command with sudo',
+      isWarning: RUNTIME === 'docker',
+    };
+    if (uses.length > 0 && process.getuid?.() !== 0) check.add(withoutRoot);
+    else await check.require(uses);
     check.conclude(dialog);
   }
   const earlier = await readWorkerNetwork(dataDir);
@@ -133,6 +145,7 @@ async function runWorker(
   const others = (process.env['API_SERVERS'] ?? '').split(',').map((url) => url.trim());
   const servers = [...new Set([...options.server, ...others.filter((url) => url !== '')])];
   const logger = createLogger('nestor', { level: options.logLevel, destination: process.stderr });
+  const isFirstJoin = !existsSync(join(identityDirectory(dataDir), 'client.pem'));
   let identity: NodeIdentity | undefined;
   let stopServing: (() => Promise<void>) | undefined;
   let lock: Awaited<ReturnType<typeof lockWorker>>;
@@ -153,6 +166,11 @@ async function runWorker(
     const [server = ''] = options.server;
     const access = { server, caPem: identity.caPem, credentials: identity.current(), name: `system:node:${nodeName}` };
     await writeFileAtomically(join(identityDirectory(dataDir), 'kubelet.conf'), kubeconfig(access));
+    if (isFirstJoin && !options.identityOnly && (await isNameTaken(dialog, dataDir, nodeName))) {
+      await identity.stop();
+      for (const file of ['client.pem', 'kubelet.conf']) await rm(join(identityDirectory(dataDir), file));
+      throw new UserError(`another machine runs as the node ${nodeName}; choose another name with --node-name`);
+    }
     if (!options.identityOnly && !options.behindNat) await warnOfFirewall(dialog, servers);
     if (options.nodeLabel.length + options.nodeTaint.length > 0)
       await register(dialog, dataDir, nodeName, registration);
@@ -171,8 +189,7 @@ async function runWorker(
       const [clusterCidr, ipv6ClusterCidr] = values.CLUSTER_CIDR;
       const network = { cluster: values.CLUSTER_NAME, clusterCidr, ipv6ClusterCidr };
       const worker = { ...network, nodeName, dataDir, servers, registration, logger, signal };
-      // Until its agent has run and created a runtime's files, a person waits for the result.
-      const hasRun = earlier !== undefined && runtimeCandidates(dataDir).length === 1;
+      const hasRun = earlier !== undefined && findUsedRuntime(dataDir) !== undefined;
       tunnel = await (hasRun ? reopenNatTunnel(worker) : openFirstNatTunnel(worker));
       settings['NAT_UPLINK'] = tunnel.uplink;
       keepNatTunnel(worker, tunnel).then(restart, (err: unknown) => logger.debug({ err }, 'the worker stops'));
@@ -216,6 +233,17 @@ async function runWorker(
 
 function asNode<T>(dataDir: string, use: (client: ObjectClient) => Promise<T>): Promise<T> {
   return asAdministrator({ dataDir, kubeconfig: join(identityDirectory(dataDir), 'kubelet.conf') }, use);
+}
+
+/** False if the first server does not tell, because a join also works through the others. */
+function isNameTaken(dialog: Dialog, dataDir: string, name: string): Promise<boolean> {
+  const limit = AbortSignal.timeout(REGISTER_MS);
+  return asNode(dataDir, (client) => unlessAborted(limit, () => hasRunningAgent(client, name, limit))).catch(
+    (error: unknown) => {
+      dialog.warn(`Note: cannot check whether another machine has the name ${name}: ${errorMessage(error)}`);
+      return false;
+    },
+  );
 }
 
 async function register(dialog: Dialog, dataDir: string, name: string, registration: Registration): Promise<void> {
@@ -293,6 +321,14 @@ async function agentSettings(options: WorkerOptions): Promise<Record<string, str
   if (kubelet) return { ...variables, EXTERNAL_KUBELET: 'true', RUNTIME: 'native' };
   if (runtime === undefined || (runtime === 'auto' && process.env['RUNTIME'])) return variables;
   // A node keeps the runtime that has its pods.
-  const [used, other] = runtimeCandidates(dataDir);
-  return { ...variables, RUNTIME: await checkedRuntime(runtime === 'auto' && other === undefined ? used! : runtime) };
+  return {
+    ...variables,
+    RUNTIME: await checkedRuntime(runtime === 'auto' ? (findUsedRuntime(dataDir) ?? runtime) : runtime),
+  };
+}
+
+/** Undefined until an agent has run, and again after `nestor node reset`, which keeps only volumes. */
+function findUsedRuntime(dataDir: string): 'docker' | 'native' | undefined {
+  const [used] = runtimeCandidates(dataDir);
+  return used === 'docker' && hasOnlyVolumes(dataDirectory(dataDir).nodes) ? undefined : used;
 }

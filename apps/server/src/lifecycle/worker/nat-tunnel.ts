@@ -46,7 +46,10 @@ async function openNatTunnel(worker: NatWorker): Promise<NatTunnel> {
 export function openFirstNatTunnel(worker: NatWorker): Promise<NatTunnel> {
   const undo = `nestor node reset --data-dir ${worker.dataDir}, and kubectl delete node ${worker.nodeName} on a server`;
   return openNatTunnel(worker).catch((cause: unknown) => {
-    throw new UserError(`${errorMessage(cause)}\nThen repeat this command. To give up instead, run ${undo}`, { cause });
+    throw new UserError(
+      `${errorMessage(cause)}\nCorrect that, and repeat this command. To give up instead, run ${undo}`,
+      { cause },
+    );
   });
 }
 
