@@ -81,6 +81,7 @@ describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'the check of a machine
     ['mount -t tmpfs none /sys/fs/cgroup', '', 'cgroup_enable=memory'],
     ['mount --bind -o ro /proc/sys /proc/sys', '', '/proc/sys/net is read-only'],
     ['mount --bind /bin/false $(command -v crun)', '', 'crun fails (exit code 1)'],
+    ['mount --bind /dev/null /etc/resolv.conf', '', 'has no nameserver'],
     ['true', '--port 4222', 'port 4222 is for another component'],
     ['true', '--public-addresses 10.0.0.13=203.0.113.1', 'publicAddresses lacks 10.0.0.12'],
     ['true', '--public-addresses 10.0.0.12=203.0.113.1,10.0.0.12=203.0.113.2', 'once for each server'],
@@ -119,6 +120,14 @@ describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'the check of a machine
       uninstall('perl', 'wg');
       for (const command of [`nestor server join ${token}`, worker])
         expect(await expectRefusal(command)).toContain('apt-get install -y perl-base wireguard-tools --');
+    });
+
+    it('tells an ordinary user to use sudo', async () => {
+      const [worker] = /nestor node join .*/.exec(await lab.sh('host1', 'nestor token create'))!;
+      const asUser = 'HOME=/nonexistent setpriv --reuid 1000 --regid 1000 --clear-groups';
+      expect(await expectRefusal(`${asUser} ${worker}`)).toMatch(/needs root; run the command with sudo\n$/);
+      for (const command of ['status', 'token create'])
+        await expect(lab.sh('host1', `${asUser} nestor ${command}`)).rejects.toThrow('run the command with sudo');
     });
 
     it('refuses a setting whose program is missing', async () => {

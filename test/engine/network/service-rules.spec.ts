@@ -377,7 +377,7 @@ describeReal('Services on a real kernel', () => {
       }
     });
 
-    test('nftables: the findings have the commands that let pods reach the node', async () => {
+    test('nftables: the findings have the commands that let pods and others reach the node', async () => {
       const chain = 'chain inet filter input';
       await lab.must(
         'node',
@@ -388,6 +388,7 @@ describeReal('Services on a real kernel', () => {
         expect(await toNode()).toBe('no response');
         await followFindings();
         expect(await toNode()).toBe(`node ${ips.a}`);
+        expect(await lab.get('outside', `${Lab.nodeIp}:8080`)).toBe(`node ${Lab.outsideIp}`);
       } finally {
         await lab.must('node', 'nft delete table inet filter');
       }

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { access } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { type Command } from 'commander';
 import { type ContextSummary, KubeconfigError, kubeconfigPaths, readContext } from '#client';
@@ -11,6 +12,7 @@ import {
   machineServerRoot,
   namedDirectories,
   ownNamespace,
+  serverDirectory,
 } from '#cluster';
 import { terminalText, UserError } from '#machinery';
 import { hasOption, selectsCluster } from './cluster-options';
@@ -86,6 +88,7 @@ async function selectWithoutFlags(command: Command, path: string): Promise<void>
     const found = server ?? (hasAddress ? undefined : await findNamedCluster(dataDirectory(dataDir), path));
     if (found !== undefined) command.setOptionValue('dataDir', found);
     else if (isServerAllowed && path === 'pki rotate-ca') command.setOptionValue('dataDir', defaultServerRoot);
+    if (isServerAllowed && !hasAddress && path !== 'why' && found === server) await noteNeedOfRoot(server);
   }
   // `up` prints which cluster it has started, and `why` follows kubectl.
   if (!hasAddress && path !== 'up' && path !== 'why') await noteOtherContext(command);
@@ -107,6 +110,13 @@ async function findNamedCluster(home: DataDirectory, path: string): Promise<stri
   const names = named.map(({ root }) => basename(root)).join(', ');
   if (path !== 'why') console.error(`Note: there is no default cluster. --name selects one of: ${names}`);
   return undefined;
+}
+
+/** Other users cannot even see that a server's files exist, so commands would advise them to start a cluster. */
+async function noteNeedOfRoot(root = defaultServerRoot): Promise<void> {
+  const { code } =
+    (await access(serverDirectory(root).serverFile).catch((error: NodeJS.ErrnoException) => error)) ?? {};
+  if (code === 'EACCES') console.error(`Note: for the server in ${root}, run the command with sudo.`);
 }
 
 /** Says which cluster a command uses, if kubectl uses another. */

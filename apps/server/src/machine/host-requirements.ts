@@ -31,6 +31,7 @@ const probes: Readonly<Record<HostUse, readonly Probe[]>> = {
   pods: [
     probeMemory,
     probeSysctls,
+    probeResolver,
     () => probeNetwork('NAT with nftables', 'nft', NAT_PROBE),
     () => probeDevice('veth'),
     () => probeDevice('bridge'),
@@ -90,6 +91,11 @@ async function probeSysctls(): Promise<HostFinding | undefined> {
   const mount = await runProbe('findmnt', '-fno', 'OPTIONS', '-d', 'backward', '--target', '/proc/sys/net');
   if (!mount?.text.startsWith('ro,')) return undefined;
   return warn('/proc/sys/net is read-only, as in a container, so the network of pods may fail; mount it writable');
+}
+
+function probeResolver(): HostFinding | undefined {
+  if (/^\s*nameserver\s/m.test(readOptionalSync('/etc/resolv.conf') ?? '')) return undefined;
+  return warn('/etc/resolv.conf has no nameserver, so pods cannot resolve names outside the cluster');
 }
 
 function probeKernel(): HostFinding | undefined {

@@ -20,11 +20,12 @@ export async function listNftRules(run: RunCommand, table: string): Promise<stri
   return (await run(['nft', '--terse', 'list', 'table', ...table.split(' ')])).stdout;
 }
 
-/** The commands that admit pods to the tables of unknown programs, which Nestor does not change. Undefined if none drops their packets. */
+/** The commands that admit pods and `ports` to the tables of unknown programs, which Nestor does not change. Undefined if none drops those. */
 export async function adviseNftRules(
   run: RunCommand,
   tables: readonly string[],
   cidr: string,
+  ports: readonly string[] = [],
 ): Promise<string | undefined> {
   const family = cidr.includes(':') ? 'ip6' : 'ip';
   const commands: string[] = [];
@@ -33,9 +34,14 @@ export async function adviseNftRules(
     for (const [rules, chain, hook] of text.matchAll(droppingChain)) {
       // The node agent adds rules to the chains of iptables itself.
       if (/^ip6? \w+ [A-Z]+$/.test(`${table} ${chain}`)) continue;
-      if (admitsPods(/\b(jump|goto) /.test(rules) ? text : rules, cidr)) continue;
-      for (const match of hook === 'input' ? ['saddr'] : ['saddr', 'daddr'])
-        commands.push(`sudo nft insert rule ${table} ${chain} ${family} ${match} ${cidr} accept`);
+      const reached = /\b(jump|goto) /.test(rules) ? text : rules;
+      const closed = hook === 'input' ? ports.filter((port) => !acceptsPort(reached, port)) : [];
+      const directions = admitsPods(reached, cidr) ? [] : hook === 'input' ? ['saddr'] : ['saddr', 'daddr'];
+      const matches = [
+        ...directions.map((direction) => `${family} ${direction} ${cidr}`),
+        ...closed.map((port) => `${port.slice(-3)} dport ${port.slice(0, -4)}`),
+      ];
+      commands.push(...matches.map((match) => `sudo nft insert rule ${table} ${chain} ${match} accept`));
     }
   }
   return commands.length === 0 ? undefined : `add these rules, also to its configuration: ${commands.join(' && ')}`;
@@ -93,9 +99,8 @@ export async function findFirewallObstacles(
       );
   }
   for (const cidr of podCidrs) {
-    const advice = await adviseNftRules(run, tables, cidr);
-    if (advice !== undefined)
-      findings.push(`an nftables firewall must admit ${ports.join(', ')}, and drops packets of pods; ${advice}`);
+    const advice = await adviseNftRules(run, tables, cidr, ports);
+    if (advice !== undefined) findings.push(`an nftables firewall drops packets of pods or of clients; ${advice}`);
   }
   return findings;
 }
