@@ -17,6 +17,8 @@ const hostScript = readFileSync(join(__dirname, 'differential-host.sh'), 'utf8')
 /** Starts the lab, runs the same pods on its two nodes, and compares them. The caller destroys the lab. */
 export function describeComparison(getLab: () => DifferentialLab): void {
   let lab: DifferentialLab;
+  /** By node: its memory and its /dev/shm in KiB. The kernels of two equal virtual machines may reserve a different number of pages. */
+  const memorySizes = new Map<string, RegExp>();
 
   beforeAll(async () => {
     lab = getLab();
@@ -26,6 +28,9 @@ export function describeComparison(getLab: () => DifferentialLab): void {
 
   async function createPods(nodeName: string): Promise<void> {
     await lab.onNode(nodeName, 'mkdir /run/private; mount --make-private -t tmpfs tmpfs /run/private');
+    const sizes = await lab.onNode(nodeName, 'grep MemTotal /proc/meminfo; df -k --output=size /dev/shm | tail -1');
+    const [total, shared] = sizes.match(/\d+/g) ?? [];
+    memorySizes.set(nodeName, new RegExp(`(?<=capacity.memory )${total}Ki$|(?<=^size /dev/shm )${shared}$`));
     await lab.create(nodeName, objects);
     const pods = Object.entries(cases).map(([name, { spec }]) => ({
       apiVersion: 'v1',
@@ -54,8 +59,9 @@ export function describeComparison(getLab: () => DifferentialLab): void {
 
   /** Fails with the facts that only one node has, unless the difference is known. */
   async function compare(subject: string, observe: (node: string) => Promise<readonly string[]>): Promise<void> {
-    const facts = await Promise.all([observe(lab.nodes.nestor), observe(lab.nodes.kubelet)]);
-    const [ours, theirs] = [normalize(facts[0]), normalize(facts[1])];
+    const factsOf = async (node: string): Promise<string[]> =>
+      normalize((await observe(node)).map((fact) => fact.replace(memorySizes.get(node)!, 'SIZE_OF_HOST')));
+    const [ours, theirs] = await Promise.all([factsOf(lab.nodes.nestor), factsOf(lab.nodes.kubelet)]);
     expect(theirs).not.toEqual([]);
     const differences = [
       ...theirs.filter((fact) => !ours.includes(fact)).map((fact) => `${subject} kubelet: ${fact}`),

@@ -1,12 +1,14 @@
 # Prints what a container sees, one fact in each line.
 show() { sed "s|^|$1 |"; }
 exec 2>&1
-tr '\0' '\n' </proc/$$/environ | show env
+# With crun, containerd's AppArmor profile may keep the shell's children from reading /proc/$$, so they inherit these files.
+exec 3</proc/self/environ 4<&0 5>&1
+tr '\0' '\n' <&3 | show env
 echo "process $(id) in $(pwd) on $(hostname)"
 grep -E '^(Umask|Groups|SigIgn|Cap|NoNewPrivs|Seccomp:)' /proc/self/status | show status
 show limit </proc/self/limits
 show oom_score_adj </proc/self/oom_score_adj
-for descriptor in 0 1; do readlink /proc/$$/fd/$descriptor | tr -d 0-9 | show "descriptor $descriptor"; done
+for descriptor in 0 1; do readlink /proc/self/fd/$((descriptor + 4)) | tr -d 0-9 | show "descriptor $descriptor"; done
 (: >/dev/stdout) && echo 'may open /dev/stdout'
 awk '{ for (i = 7; $i != "-"; i++) { sub(/:.*/, "", $i); $6 = $6 "," $i }; print $5, $6, $(i + 1) }' /proc/self/mountinfo | show mount
 stat -c '%N %A %u:%g %t,%T' / . /dev /dev/* /etc/* | show file
