@@ -80,7 +80,7 @@ describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'the check of a machine
     ['mount -o remount,bind,ro /var/lib', '', 'cannot run on /var/lib (ro)'],
     ['mount -t tmpfs none /sys/fs/cgroup', '', 'cgroup_enable=memory'],
     ['mount --bind -o ro /proc/sys /proc/sys', '', '/proc/sys/net is read-only'],
-    ['mount --bind /bin/false $(command -v crun)', '', 'crun fails (exit code 1)'],
+    ['mount --bind /bin/false $(command -v crun)', '', 'crun fails'],
     ['mount --bind /dev/null /etc/resolv.conf', '', 'has no nameserver'],
     ['true', '--port 4222', 'port 4222 is for another component'],
     ['true', '--public-addresses 10.0.0.13=203.0.113.1', 'publicAddresses lacks 10.0.0.12'],
@@ -92,7 +92,7 @@ describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'the check of a machine
   });
 
   it('warns of rules that only iptables-legacy can change', async () => {
-    const script = `PATH=$PATH:/usr/sbin; ip link add eth0 up type bridge; ip address add 192.0.2.1/24 dev eth0
+    const script = `PATH=/usr/sbin:$PATH; ip link add eth0 up type bridge; ip address add 192.0.2.1/24 dev eth0
       iptables-legacy -P FORWARD DROP; nestor server check --address 192.0.2.1 2>&1`;
     expect(await lab.sh('host2', `unshare --net sh -ec '${script}'`)).toContain('rules of iptables-legacy drop');
   });

@@ -83,7 +83,8 @@ async function probeNats(): Promise<HostFinding | undefined> {
 
 async function probeOciRuntime(): Promise<HostFinding | undefined> {
   const name = findProgram('crun') === undefined ? 'runc' : 'crun';
-  const result = await runProbe(name, '--version');
+  // With --version, crun would create /run/crun.
+  const result = await runProbe(name, '--help');
   return result?.code ? { problem: `${findProgram(name)} fails (${result.text}); reinstall or remove it` } : undefined;
 }
 
