@@ -189,8 +189,12 @@ async function runWorker(
       const [clusterCidr, ipv6ClusterCidr] = values.CLUSTER_CIDR;
       const network = { cluster: values.CLUSTER_NAME, clusterCidr, ipv6ClusterCidr };
       const worker = { ...network, nodeName, dataDir, servers, registration, logger, signal };
-      const hasRun = earlier !== undefined && findUsedRuntime(dataDir) !== undefined;
-      tunnel = await (hasRun ? reopenNatTunnel(worker) : openFirstNatTunnel(worker));
+      const marker = join(identityDirectory(dataDir), 'had-nat-tunnel');
+      if (existsSync(marker)) tunnel = await reopenNatTunnel(worker);
+      else {
+        tunnel = await openFirstNatTunnel(worker);
+        await writeFileAtomically(marker, '');
+      }
       settings['NAT_UPLINK'] = tunnel.uplink;
       keepNatTunnel(worker, tunnel).then(restart, (err: unknown) => logger.debug({ err }, 'the worker stops'));
     }
