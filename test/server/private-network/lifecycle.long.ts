@@ -88,7 +88,7 @@ describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'two servers and a work
     await expect(lab.join('host2', token)).rejects.toThrow('51820/udp');
     await lab.sh('host2', 'nft delete table inet blocked');
     const joinWithoutWg = `unshare --mount sh -c 'mount --bind /dev/null $(which wg); nestor server join ${token}'`;
-    await expect(lab.sh('host2', joinWithoutWg)).rejects.toThrow('apt-get install wireguard-tools');
+    await expect(lab.sh('host2', joinWithoutWg)).rejects.toThrow('apt-get install -y wireguard-tools');
     await lab.join('host2', token);
     await startWorker();
     await lab.sh(
