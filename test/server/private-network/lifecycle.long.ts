@@ -165,7 +165,10 @@ describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'two servers and a work
         `for port in /sys/class/net/*/brport; do echo 1450 > \${port%/*}/mtu; echo 1450 > $port/bridge/mtu; done
         for pid in $(pgrep -f '^node /app'); do nsenter -n -t $pid sh -c 'ip link show eth0 | grep -q 1500 || ip link set eth0 mtu 1450'; done`,
       );
+      // Every 30 s the agent would restore the MTU that it has found at its start.
+      if (host === 'host1') await lab.sh(host, "pkill -KILL -f '[r]un node-agent'");
     }
+    await lab.waitUntilHealthy('host1');
     await lab.sh('host1', 'nestor server config set overlay=wireguard');
     await expectProblem('host3 has no WireGuard key');
     await startWorker('--set OVERLAY=vxlan --overlay wireguard');
