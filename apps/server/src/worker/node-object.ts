@@ -69,7 +69,7 @@ async function readHeartbeat(client: ObjectClient, name: string): Promise<string
   return lease?.spec?.renewTime;
 }
 
-/** Waits for a heartbeat if the Node is ready, because it stays so for a while after its agent has stopped. */
+/** Whether an agent renews this node's Lease. Ready alone does not show that: it stays True for a while after the agent has stopped. */
 export async function hasRunningAgent(client: ObjectClient, name: string, signal: AbortSignal): Promise<boolean> {
   const node = await ignoring(client.get(resources.nodes, { namespace: '', name }), 'NotFound');
   if (findCondition(node?.status, 'Ready')?.status !== 'True') return false;

@@ -32,7 +32,7 @@ export function podProblems(context: Context, workload: Workload, pod: Of<'Pod'>
   if (phase !== 'Failed' && node !== undefined && !isConditionTrue(node.status, 'Ready')) {
     return ofPod(problem('pod-stuck', { node: pod.spec.nodeName }, { symptomOf: refOf(node), isOnlySymptom: true }));
   }
-  // Members of a team may not read Nodes. The node controller clears only Ready, and the kubelet ContainersReady too.
+  // For callers who may not read Nodes: when a node is lost, the node controller sets its pods' Ready to False, and leaves ContainersReady.
   const [lost] = node === undefined ? view.eventsOf(pod, 'NodeNotReady') : [];
   if (lost !== undefined && !isConditionTrue(pod.status, 'Ready') && isConditionTrue(pod.status, 'ContainersReady'))
     return ofPod(problem('node-not-ready', {}, { evidence: quote('event', `${pod.spec.nodeName}: ${lost.message}`) }));

@@ -89,7 +89,7 @@ export async function findFirewallObstacles(
     if (rules.includes('-j ufw-user-input')) checkPorts('ufw', rules, (port) => `ufw allow ${port.replace('-', ':')}`);
     else checkPorts('iptables, which forgets unsaved rules at a reboot,', rules, insert);
   }
-  // Without this file, calling iptables-legacy would load its modules.
+  // Running iptables-legacy loads its kernel modules, so run it only if the kernel already has a legacy filter table.
   const hasLegacyRules = (await readOptional('/proc/net/ip_tables_names'))?.includes('filter');
   if (hasLegacyRules && (await read('iptables', '--version')).includes('nf_tables')) {
     const step = 'sudo update-alternatives --set iptables /usr/sbin/iptables-legacy';

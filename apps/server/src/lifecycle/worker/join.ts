@@ -129,7 +129,7 @@ async function runWorker(
     const { RUNTIME = 'docker', OVERLAY } = { ...process.env, ...settings };
     const check = new HostCheck(dataDir);
     const uses = listNodeUses(options.kubelet ? 'kubelet' : RUNTIME, OVERLAY);
-    // Docker runs pods for any member of its group.
+    // With Docker this is only a warning, because users in the group `docker` can run containers without root.
     const withoutRoot = {
       problem: 'the network of pods needs root; run the command with sudo',
       isWarning: RUNTIME === 'docker',
@@ -239,7 +239,7 @@ function asNode<T>(dataDir: string, use: (client: ObjectClient) => Promise<T>): 
   return asAdministrator({ dataDir, kubeconfig: join(identityDirectory(dataDir), 'kubelet.conf') }, use);
 }
 
-/** False if the first server does not tell, because a join also works through the others. */
+/** Asks only the first server. If that fails, it warns and resolves with false, because the join can use the other servers. */
 function isNameTaken(dialog: Dialog, dataDir: string, name: string): Promise<boolean> {
   const limit = AbortSignal.timeout(REGISTER_MS);
   return asNode(dataDir, (client) => unlessAborted(limit, () => hasRunningAgent(client, name, limit))).catch(
@@ -331,7 +331,7 @@ async function agentSettings(options: WorkerOptions): Promise<Record<string, str
   };
 }
 
-/** Undefined until an agent has run, and again after `nestor node reset`, which keeps only volumes. */
+/** The runtime that has this node's pods. Undefined until an agent has run, and again after `nestor node reset`, which keeps only volumes. */
 function findUsedRuntime(dataDir: string): 'docker' | 'native' | undefined {
   const [used] = runtimeCandidates(dataDir);
   return used === 'docker' && hasOnlyVolumes(dataDirectory(dataDir).nodes) ? undefined : used;
