@@ -44,7 +44,7 @@ export {
   inspectDirectory,
   someOf,
 } from './src/data-directory/directory-contents';
-export { holderOf } from './src/data-directory/directory-holder';
+export { askHolder, holderOf } from './src/data-directory/directory-holder';
 export { lockDirectory } from './src/data-directory/directory-lock';
 export { isMountedFrom, unmountTree } from './src/data-directory/mounts';
 export { identify, isSameProcess } from './src/data-directory/process-identity';

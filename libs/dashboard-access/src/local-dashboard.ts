@@ -1,4 +1,4 @@
-import { ask, commandFor, type DataDirectory } from '#cluster';
+import { ask, askHolder, commandFor, type DataDirectory } from '#cluster';
 import { pollUntil, systemClock, UserError } from '#machinery';
 
 /** How long the start of a dashboard may take. The first one creates the database. */
@@ -6,7 +6,7 @@ export const START_MS = 120_000;
 
 /** Starts the dashboard of a local cluster, unless it runs. Resolves with its URL, or throws a UserError. */
 export async function startLocalDashboard(directory: DataDirectory): Promise<string> {
-  let report = await ask(directory.socket, 'dashboard');
+  let report = await askHolder(directory, 'dashboard');
   if (report === undefined) {
     throw new UserError(
       `no cluster is running on ${directory.root}: start one with ${commandFor(directory, 'up')}, or name a --server`,

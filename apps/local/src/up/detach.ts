@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { open, readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ask, type DataDirectory } from '#cluster';
+import { ask, askHolder, type DataDirectory } from '#cluster';
 import { UserError } from '#machinery';
 import { type OutputOptions } from '#terminal';
 import { printStart } from './report';
@@ -18,7 +18,9 @@ export async function startDetached(directory: DataDirectory, output: OutputOpti
   child.once('error', (error) => (exit = error.message));
   let activity = '';
   for (;;) {
-    const report = await ask(directory.socket, 'report');
+    // Exit code 0 means that a concurrent start holds the lock: wait until that one is ready.
+    const [hasEnded, hasYielded] = [exit !== undefined, exit === 'exit code 0'];
+    const report = await (hasYielded ? askHolder(directory) : ask(directory.socket, 'report'));
     if (report?.phase === 'ready') {
       printStart(report, output);
       break;
@@ -27,8 +29,7 @@ export async function startDetached(directory: DataDirectory, output: OutputOpti
       activity = report.activity;
       console.log(`  ${activity}`);
     }
-    // Exit code 0 means that a concurrent start holds the lock: wait until that one is ready.
-    if (exit !== undefined && (exit !== 'exit code 0' || report === undefined)) {
+    if (hasEnded && (!hasYielded || report === undefined)) {
       const lines = (await readFile(outputFile)).subarray(start).toString('utf8').trim().split('\n');
       throw new UserError(`the cluster did not start (${exit}):\n${lines.slice(-LOG_TAIL_LINES).join('\n')}`);
     }

@@ -1,16 +1,15 @@
 import { rm } from 'node:fs/promises';
 import {
-  ask,
+  askHolder,
   type ClusterReport,
   commandFor,
   ControlSocket,
   type DataDirectory,
-  holderOf,
   lockDirectory,
   ownNamespace,
   releaseStartupMemory,
 } from '#cluster';
-import { pollUntil, systemClock, UserError } from '#machinery';
+import { UserError } from '#machinery';
 import { onStopSignal } from '#process';
 import { RotatingLog } from '#host';
 import { createLogger } from '#telemetry';
@@ -19,9 +18,6 @@ import { type ResolvedConfig } from '../../../composition';
 import { ClusterRun } from './cluster-run';
 import { printStart } from './report';
 
-/** Time limit for the response of the process that holds the lock. */
-const RESPONSE_MS = 3_000;
-const POLL_MS = 50;
 const EXIT_GRACE_MS = 2_000;
 const logLimits = { maxBytes: 10 * 2 ** 20, keep: 4 };
 
@@ -34,7 +30,11 @@ export async function runForeground(
   const { options } = resolved.config;
   if (options.dualStack && ownNamespace() !== undefined) throw new UserError('--dual-stack needs root');
   const lock = await lockDirectory(directory);
-  if (lock === undefined) return askHolder(directory);
+  if (lock === undefined) {
+    const report = await askHolder(directory);
+    if (report !== undefined) return report;
+    throw new UserError(`another process was using ${directory.root}, and has just ended; run this command again`);
+  }
   const stopping = new AbortController();
   const onSignal = (): void => stopping.abort();
   const removeHandlers = onStopSignal(onSignal);
@@ -76,15 +76,4 @@ export async function runForeground(
   // A component that did not stop in time must not keep the process alive.
   setTimeout(() => process.exit(), EXIT_GRACE_MS).unref();
   return undefined;
-}
-
-async function askHolder(directory: DataDirectory): Promise<ClusterReport> {
-  // A process that has just taken the lock may not listen on its socket yet.
-  const polling = { timeoutMs: RESPONSE_MS, intervalMs: POLL_MS };
-  const report = await pollUntil(systemClock, polling, () => ask(directory.socket, 'report'));
-  if (report !== undefined) return report;
-  const holder = await holderOf(directory);
-  throw new UserError(
-    `process ${holder?.pid ?? '?'} holds ${directory.root} but does not respond; stop it, or choose another --data-dir`,
-  );
 }

@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
 import { readOptional } from '#host';
-import { ask } from './control-socket';
+import { pollUntil, scaleTimeout, systemClock, UserError } from '#machinery';
+import { ask, type ClusterReport } from './control-socket';
 import { type DataDirectory } from './data-directory';
 import { isListening } from './local-socket';
 import { isSameProcess, type ProcessIdentity } from './process-identity';
@@ -13,6 +14,27 @@ export async function holderOf(directory: DataDirectory): Promise<ProcessIdentit
   const content = await readOptional(directory.lockFile);
   if (content === undefined || !(await isHeld(directory, content))) return undefined;
   return parse(content);
+}
+
+/**
+ * Like `ask`, but waits for a process that holds the lock and is too busy to respond, as while it loads its code. Resolves with undefined
+ * if no process holds the lock.
+ * @throws UserError if the process stays silent
+ */
+export async function askHolder(
+  directory: DataDirectory,
+  command: 'report' | 'dashboard' = 'report',
+): Promise<ClusterReport | undefined> {
+  let holder: ProcessIdentity | undefined;
+  const result = await pollUntil(systemClock, { timeoutMs: scaleTimeout(LISTEN_MS), intervalMs: 50 }, async () => {
+    const report = await ask(directory.socket, command);
+    holder = report === undefined ? await holderOf(directory) : undefined;
+    return holder === undefined && { report };
+  });
+  if (result !== undefined) return result.report;
+  throw new UserError(
+    `process ${holder?.pid} holds ${directory.root} but does not respond; stop it, or choose another --data-dir`,
+  );
 }
 
 /** Whether the process that wrote the lock file is still running. */
