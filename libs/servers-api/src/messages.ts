@@ -1,0 +1,141 @@
+// Times are in RFC 3339. Servers, dashboards and commands of different versions exchange these messages, so fields may only be added.
+
+export interface Problem {
+  /** Stays the same while the problem lasts, even if its text changes: `nodes/host1/DiskPressure`. */
+  readonly id: string;
+  readonly summary: string;
+  /** What to do, with a command. */
+  readonly nextStep: string;
+}
+
+export type DiskUse = 'store' | 'images' | 'containers' | 'volumes' | 'pool' | 'backups' | 'logs';
+
+export interface Disk {
+  /** `data` is the file system of the data directory, `pool` has the replicated volumes, and `backups` is a separate disk for backups. */
+  readonly name: 'data' | 'pool' | 'backups';
+  readonly bytes: number;
+  readonly usedBytes: number;
+  /** Bytes by what uses them; the rest of `usedBytes` is not Nestor's. Absent until the first count has ended. */
+  readonly uses?: Readonly<Partial<Record<DiskUse, number>>>;
+  /** Absent until the disk has been watched for an hour. */
+  readonly growthBytesPerDay?: number;
+  /** At that rate. Absent if that is unknown, or more than a year away. */
+  readonly fullAt?: string;
+}
+
+export interface Machine {
+  readonly name: string;
+  readonly address: string;
+  readonly role: 'server' | 'worker';
+  readonly version?: string;
+  /** Why the machine does not respond, or its node is not ready. */
+  readonly problem?: string;
+  readonly components: readonly { readonly name: string; readonly problem?: string }[];
+  readonly disks: readonly Disk[];
+}
+
+/** The response to `GET servers`. */
+export interface ServerList {
+  readonly items: readonly Machine[];
+  /** The problems that `nestor status` prints. */
+  readonly problems: readonly Problem[];
+  /** The first to expire, among the certificates of the servers and the certificates that Nestor has obtained for domains. */
+  readonly nextCertificate?: { readonly name: string; readonly expires: string };
+}
+
+/** What a backup lacks. */
+export interface BackupGaps {
+  /** One sentence for each volume whose data is not in the backup. */
+  readonly missingVolumes: readonly string[];
+  /** The volumes that lack files, or may be inconsistent. Older versions omit this field and the next. */
+  readonly partialVolumes?: readonly string[];
+  /** What the hooks or files of a namespace have caused. That neither makes a server unhealthy nor stops an upgrade. */
+  readonly namespaceProblems?: readonly string[];
+  /** What failed on a machine. */
+  readonly problems: readonly string[];
+}
+
+/** The file `<name>.json` beside a backup. It is written after the backup has been read back, and a restore does not need it. */
+export interface BackupSummary extends BackupGaps {
+  readonly name: string;
+  readonly url: string;
+  /** The server that wrote it. */
+  readonly server: string;
+  readonly createdAt: string;
+  readonly bytes: number;
+  /** The number of volumes that it has. */
+  readonly volumes: number;
+}
+
+/** The response to `GET backups`, oldest first. For a namespace, an item has only its name, its time and the gaps in that namespace. */
+export interface BackupList {
+  readonly items: readonly (Partial<BackupSummary> & BackupGaps & Pick<BackupSummary, 'name' | 'createdAt'>)[];
+  /** Why the list may be incomplete. */
+  readonly warnings: readonly string[];
+}
+
+export interface Snapshot {
+  readonly name: string;
+  readonly kind: 'history' | 'named' | 'kept';
+  readonly time: string;
+  /** The servers that have it. */
+  readonly nodes: readonly string[];
+}
+
+export interface Volume {
+  /** `namespace/name` */
+  readonly claim: string;
+  readonly volume: string;
+  /** A local volume has neither standbys nor snapshots. */
+  readonly kind: 'local' | 'replicated';
+  readonly bytes: number;
+  readonly usedBytes?: number;
+  readonly primary: string;
+  readonly isPrimaryReady: boolean;
+  readonly movingTo?: string;
+  /** The age is null for a standby that has no copy yet. */
+  readonly standbys: readonly { readonly node: string; readonly ageSeconds: number | null }[];
+  /** Oldest first. */
+  readonly snapshots: readonly Snapshot[];
+  /** A failover has left writes behind, and waits for `accept-loss` or a rollback. */
+  readonly hasLoss?: boolean;
+  readonly problem?: string;
+}
+
+/** Data on a disk that no pod can use. */
+export interface UnclaimedData {
+  readonly volume: string;
+  readonly kind: 'local' | 'replicated';
+  /**
+   * - `unknown`: a disk has the data, and it has no PersistentVolume.
+   * - `superseded`: a claim is bound to it, but that claim is from a store that went back in time.
+   * - `deleted`: its claim was deleted, and it is retained for a time.
+   * - `released`: its claim is gone, and the reclaim policy `Retain` keeps it.
+   * - `adopting`: a command that gives it a claim has not finished.
+   */
+  readonly state: 'unknown' | 'superseded' | 'deleted' | 'released' | 'adopting';
+  /** The claim that it had. Version 0.2.0 has not recorded that. */
+  readonly claim?: string;
+  readonly nodes: readonly string[];
+  readonly size?: string;
+  readonly deletedAt?: string;
+  /** It was in use at this time or later, in milliseconds; 0 if that is unknown. */
+  readonly usedAt: number;
+}
+
+/** The response to `GET volumes`. */
+export interface VolumeList {
+  readonly items: readonly Volume[];
+  readonly unclaimed: readonly UnclaimedData[];
+}
+
+/** The response to an action has one of these in each line. Without `done` or `error` at its end, the outcome is unknown. */
+export interface Progress {
+  /** What the command would print. A message without any field only keeps the connection alive. */
+  readonly text?: string;
+  readonly warning?: string;
+  readonly error?: string;
+  readonly done?: true;
+  /** With `done`, for a new backup. */
+  readonly backup?: BackupSummary;
+}
