@@ -31,6 +31,9 @@ const sections = [
   { id: 'cluster', resources: ['nodes', 'namespaces', 'events'] },
 ] as const;
 
+/** Pages whose address, route and title have the same name. */
+const operationPages = ['servers', 'backups', 'volumes'] as const;
+
 const messages = defineMessages({
   en: {
     navigation: 'Navigation',
@@ -41,6 +44,10 @@ const messages = defineMessages({
     compose: 'Compose projects',
     releases: 'Helm releases',
     forwards: 'Forwarded ports',
+    operations: 'Operations',
+    servers: 'Servers',
+    backups: 'Backups',
+    volumes: 'Volumes',
     access: 'Access control',
     workloads: 'Workloads',
     network: 'Network',
@@ -59,6 +66,10 @@ const messages = defineMessages({
     compose: 'Compose 项目',
     releases: 'Helm 发布',
     forwards: '端口转发',
+    operations: '运维',
+    servers: '服务器',
+    backups: '备份',
+    volumes: '存储卷',
     access: '访问控制',
     workloads: '工作负载',
     network: '网络',
@@ -99,7 +110,8 @@ export function Sidebar({ isOpen }: { isOpen: boolean }) {
   const { session } = useSession();
   const { discovery } = useCluster();
   const custom = discovery.types.filter((type) => isCustom(type) && type.verbs.includes('list'));
-  const route = parsePath(useLocation().path);
+  const { path } = useLocation();
+  const route = parsePath(path);
   const resource = 'resource' in route ? route.resource : undefined;
   return (
     <nav id="navigation" className={isOpen ? 'sidebar open' : 'sidebar'} aria-label={t.navigation}>
@@ -133,6 +145,18 @@ export function Sidebar({ isOpen }: { isOpen: boolean }) {
       <NavLink to="/port-forwards" icon="external" isCurrent={route.page === 'port-forwards'}>
         {t.forwards}
       </NavLink>
+      <section className="nav-section" aria-labelledby="nav-operations">
+        <h2 id="nav-operations">{t.operations}</h2>
+        <ul>
+          {operationPages.map((page) => (
+            <li key={page}>
+              <NavLink to={`/${page}`} isCurrent={path === `/${page}`}>
+                {t[page]}
+              </NavLink>
+            </li>
+          ))}
+        </ul>
+      </section>
       {sections.map(({ id, resources }) => (
         <section key={id} className="nav-section" aria-labelledby={`nav-${id}`}>
           <h2 id={`nav-${id}`}>{t[id]}</h2>

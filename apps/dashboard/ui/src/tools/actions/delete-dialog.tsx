@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import { Field, Notice, Select } from '../../components';
+import { Field, Notice, Select, TextField } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
 import { ActionDialog } from './action-dialog';
 import { type ActionDialogContext } from './context';
@@ -81,19 +81,7 @@ export function DeleteDialog({ type, object, requests, onDone, onDeleted, onClos
           )}
         </Field>
       )}
-      {warning && (
-        <Field label={t.confirm(name)}>
-          {(attributes) => (
-            <input
-              {...attributes}
-              className="input"
-              autoComplete="off"
-              value={typed}
-              onChange={(event) => setTyped(event.target.value)}
-            />
-          )}
-        </Field>
-      )}
+      {warning && <TextField label={t.confirm(name)} value={typed} onChange={setTyped} />}
     </ActionDialog>
   );
 }

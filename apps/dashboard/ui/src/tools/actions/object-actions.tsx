@@ -146,13 +146,13 @@ export function ObjectActions({ type, object, onDeleted }: ObjectActionsProps) {
 interface ActionButtonProps {
   label: string;
   access: AccessRequest;
-  isDanger: boolean;
-  isBusy: boolean;
+  isDanger?: boolean;
+  isBusy?: boolean;
   run: () => void;
 }
 
 /** Without permission it stays in reach of the keyboard, and says what is missing. */
-function ActionButton({ label, access, isDanger, isBusy, run }: ActionButtonProps) {
+export function ActionButton({ label, access, isDanger, isBusy, run }: ActionButtonProps) {
   const t = useMessages(messages);
   const response = useAccess(access);
   const [isExplained, setExplained] = useState(false);

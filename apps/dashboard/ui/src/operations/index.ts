@@ -1,0 +1,2 @@
+export { OperationDialog } from './operation-dialog';
+export { RowTable } from './row-table';

@@ -1,0 +1,45 @@
+import { useEffect, useRef, useState } from 'react';
+import { ApiError, type KubernetesClient } from '../kubernetes';
+import { readProgress } from './progress';
+
+export interface Run {
+  /** `unknown`: the connection ended before the server reported a result. */
+  state: 'running' | 'done' | 'failed' | 'unknown';
+  lines: readonly string[];
+  warnings: readonly string[];
+  error?: Error;
+}
+
+/** A POST that responds with `Progress` messages. `start` stops reading the former response, and never rejects. */
+export function useOperation(client: Pick<KubernetesClient, 'send'>, path: string) {
+  const [run, setRun] = useState<Run>();
+  const reading = useRef<AbortController>(undefined);
+  useEffect(() => () => reading.current?.abort(), []);
+
+  const start = async (body: object): Promise<void> => {
+    reading.current?.abort();
+    reading.current = new AbortController();
+    const { signal } = reading.current;
+    let current: Run = { state: 'running', lines: [], warnings: [] };
+    const update = (change: Partial<Run>): void => {
+      current = { ...current, ...change };
+      if (!signal.aborted) setRun(current);
+    };
+    update({});
+    try {
+      const response = await client.send('POST', path, { body, signal });
+      for await (const { text, warning, error, done } of readProgress(response)) {
+        if (text !== undefined) update({ lines: [...current.lines, text.trimEnd()] });
+        if (warning) update({ warnings: [...current.warnings, warning] });
+        if (error) return update({ state: 'failed', error: new Error(error) });
+        if (done) return update({ state: 'done' });
+      }
+      update({ state: 'unknown' });
+    } catch (error) {
+      // With these codes, the request may have reached the server.
+      const isRefused = error instanceof ApiError && ![0, 502, 504].includes(error.code);
+      update({ state: isRefused ? 'failed' : 'unknown', error: error as Error });
+    }
+  };
+  return { run, start };
+}
