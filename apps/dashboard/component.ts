@@ -18,6 +18,7 @@ export const component = electedComponent({
       rules: [
         rule(read, 'core', 'events'),
         rule(read, 'metrics.k8s.io', 'nodes pods'),
+        rule('list', 'servers.nestor.dev', 'volumes'),
         rule('get', 'core', 'nodes/metrics'),
         rule('list', 'rbac.authorization.k8s.io', 'rolebindings'),
         rule('create', 'coordination.k8s.io', 'leases'),

@@ -46,6 +46,8 @@ export interface UsageRow {
   /** Network traffic in bytes a second. null where it was not measured. */
   readonly received: number | null;
   readonly sent: number | null;
+  /** The bytes in a claim's volume. null for pods and nodes. */
+  readonly storage: number | null;
 }
 
 /** RFC 3339 with microseconds. A JavaScript `Date` would round them, and the next page starts at the exact time. */
@@ -118,7 +120,7 @@ export class HistoryReader {
     const { resolution } = usageLevels.find(({ keptMs }) => query.since.getTime() >= now - keptMs) ?? usageLevels[2];
     const conditions = conditionsOf({ ...query, kind: query.kind ?? 'Pod' });
     conditions.add('resolution = ?', resolution);
-    const statement = `SELECT ${time('time')} AS time, namespace, name, cpu, memory::float8 AS memory, received, sent
+    const statement = `SELECT ${time('time')} AS time, namespace, name, cpu, memory::float8 AS memory, received, sent, storage
       FROM usage WHERE ${conditions.toString()} ORDER BY usage.time, namespace, name LIMIT ${MAX_SAMPLES}`;
     return { resolution, rows: await this.database.source.query(statement, conditions.values) };
   }

@@ -15,9 +15,9 @@ export const usageLevels = [
 
 /** The averages of complete intervals. $1: resolution, $2: resolution of the source, $3: now. */
 const reduce = `
-  INSERT INTO usage (resolution, kind, namespace, name, time, cpu, memory, received, sent)
+  INSERT INTO usage (resolution, kind, namespace, name, time, cpu, memory, received, sent, storage)
   SELECT $1::integer, kind, namespace, name, date_bin(make_interval(secs => $1), time, 'epoch') AS start,
-    avg(cpu), avg(memory), avg(received), avg(sent)
+    avg(cpu), avg(memory), avg(received), avg(sent), avg(storage)
   FROM usage
   WHERE resolution = $2 AND time < date_bin(make_interval(secs => $1), $3::timestamptz, 'epoch')
     AND time >= coalesce(

@@ -54,15 +54,16 @@ export class HistoryController {
     @Res({ passthrough: true }) reply: FastifyReply,
   ): Promise<unknown> {
     const query = this.read(parameters);
-    const resource = query.kind === 'Node' ? 'nodes' : 'pods';
-    await this.require(session, { group: 'metrics.k8s.io', resource, namespace: query.namespace });
+    const isClaim = query.kind === 'PersistentVolumeClaim';
+    const listed = isClaim
+      ? { group: 'servers.nestor.dev', resource: 'volumes' }
+      : { group: 'metrics.k8s.io', resource: query.kind === 'Node' ? 'nodes' : 'pods' };
+    await this.require(session, { ...listed, namespace: query.namespace });
     const { resolution, rows } = await this.reader.usage(query, this.dependencies.clock.now());
     if (query.format === 'json') return { resolution, items: rows };
-    const columns = ['time', 'namespace', 'name', 'cpu', 'memory', 'received', 'sent'];
-    const cellsOf = (row: UsageRow) => {
-      const { time, namespace, name, cpu, memory, received, sent } = row;
-      return [time, namespace, name, cpu, memory, received ?? '', sent ?? ''];
-    };
+    const measures: (keyof UsageRow)[] = isClaim ? ['storage'] : ['cpu', 'memory', 'received', 'sent'];
+    const columns = ['time', 'namespace', 'name', ...measures] as const;
+    const cellsOf = (row: UsageRow) => columns.map((column) => row[column] ?? '');
     return this.download(reply, 'metrics', csvFile(columns, rows, cellsOf));
   }
 

@@ -1,6 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
 import { ignoring, parseQuantity } from '#machinery';
+import type { Volume } from '#servers-api';
 import { DatabaseService } from '../database/database.service';
 import { insertRows } from './insert-rows';
 import { RepeatedTask } from './repeated-task';
@@ -23,12 +24,12 @@ const SAMPLE_MS = 60_000;
 const kinds = { Pod: 'pods', Node: 'nodes' } as const;
 
 const insert = `
-  INSERT INTO usage (resolution, kind, namespace, name, time, cpu, memory, received, sent)
+  INSERT INTO usage (resolution, kind, namespace, name, time, cpu, memory, received, sent, storage)
   SELECT 60, * FROM jsonb_to_recordset($1::jsonb) AS row (
-    kind text, namespace text, name text, time timestamptz, cpu real, memory bigint, received real, sent real)
+    kind text, namespace text, name text, time timestamptz, cpu real, memory bigint, received real, sent real, storage float8)
   ON CONFLICT DO NOTHING`;
 
-/** Stores the CPU, memory and network usage of pods and nodes once a minute. `HistoryRetention` reduces the resolution later. */
+/** Stores the usage of pods, nodes and volumes once a minute. `HistoryRetention` reduces the resolution later. */
 @Injectable()
 export class UsageRecorder extends RepeatedTask {
   constructor(
@@ -45,21 +46,27 @@ export class UsageRecorder extends RepeatedTask {
     const minute = new Date(Math.floor(clock.now() / SAMPLE_MS) * SAMPLE_MS);
     const traffic = this.traffic.current();
     for (const [kind, plural] of Object.entries(kinds)) {
-      const rows = (await this.read(plural)).map((item) => {
+      const rows = (await this.read<ObjectMetrics>(`/apis/metrics.k8s.io/v1beta1/${plural}`)).map((item) => {
         const row = rowOf(item);
         return { kind, time: minute, ...row, ...traffic.get(trafficKey(kind, row.namespace, row.name)) };
       });
       await insertRows(this.database.source, insert, rows, this.dependencies.logger);
     }
+    const volumes = await this.read<Volume>('/apis/servers.nestor.dev/v1alpha1/volumes');
+    const claims = volumes.flatMap(({ claim, usedBytes: storage }) => {
+      const [namespace, name] = claim.split('/');
+      if (storage === undefined) return [];
+      return { kind: 'PersistentVolumeClaim', namespace, name, time: minute, cpu: 0, memory: 0, storage };
+    });
+    await insertRows(this.database.source, insert, claims, this.dependencies.logger);
     return SAMPLE_MS - (clock.now() % SAMPLE_MS);
   }
 
-  /** Nothing while the cluster has no metrics, for example just after its start. */
-  private async read(plural: string): Promise<readonly ObjectMetrics[]> {
-    const path = `/apis/metrics.k8s.io/v1beta1/${plural}`;
+  /** Nothing while the cluster does not serve the path, for example just after its start. */
+  private async read<Item>(path: string): Promise<readonly Item[]> {
     const request = this.dependencies.client.raw({ method: 'GET', path });
     const response: unknown = await ignoring(request, 'NotFound', 'ServiceUnavailable');
-    return (response as { readonly items?: readonly ObjectMetrics[] } | undefined)?.items ?? [];
+    return (response as { readonly items?: readonly Item[] } | undefined)?.items ?? [];
   }
 }
 

@@ -14,6 +14,9 @@ const messages = defineMessages({
 });
 
 const ObjectPage = onDemand(async () => (await import('../object')).ObjectPage);
+const ServersPage = onDemand(async () => (await import('../servers/servers-page')).ServersPage);
+const BackupsPage = onDemand(async () => (await import('../servers/backups-page')).BackupsPage);
+const VolumesPage = onDemand(async () => (await import('../servers/volumes-page')).VolumesPage);
 const MapPage = onDemand(async () => (await import('../map/map-page')).MapPage);
 const ProjectsPage = onDemand(async () => (await import('../compose/projects-page')).ProjectsPage);
 const ReleasesPage = onDemand(async () => (await import('../helm/releases-page')).ReleasesPage);
@@ -50,6 +53,12 @@ function RoutedPage() {
       return <LogSearchPage />;
     case 'history':
       return <HistoryPage />;
+    case 'servers':
+      return <ServersPage />;
+    case 'backups':
+      return <BackupsPage />;
+    case 'volumes':
+      return <VolumesPage />;
     case 'map':
       return <MapPage />;
     case 'compose':

@@ -10,7 +10,7 @@ const messages = defineMessages({
     title: 'What is wrong',
     looking: 'Looking for problems',
     failed: 'The search for problems has failed',
-    fine: 'No problems found',
+    fine: 'No problems found in the applications',
     fineDetail: 'Nodes, workloads, Services, routes and volumes were checked.',
     uninspected: 'The sockets or responses of some pods could not be inspected.',
     forbidden: 'Only what you may read was checked.',
@@ -21,7 +21,7 @@ const messages = defineMessages({
     title: '存在的问题',
     looking: '正在查找问题',
     failed: '查找问题失败',
-    fine: '未发现问题',
+    fine: '未在应用中发现问题',
     fineDetail: '已检查节点、工作负载、Service、路由和卷。',
     uninspected: '部分 Pod 的套接字或响应无法检查。',
     forbidden: '仅检查了您有权读取的内容。',
@@ -42,9 +42,8 @@ export function OverviewCauses({ namespace }: { namespace: string | undefined })
   return (
     <>
       {failed.size > 0 && <Notice kind="warning">{t.unread([...failed].join(', '))}</Notice>}
-      {list.count > 0 ? (
-        <CauseCard list={list} />
-      ) : (
+      {list.count > 0 && <CauseCard list={list} />}
+      {list.count === 0 && failed.size === 0 && (
         <div className="card all-fine">
           <Icon name="check" size={20} />
           <div>

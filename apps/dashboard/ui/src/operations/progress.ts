@@ -1,4 +1,4 @@
-import type { Progress } from '../../../../../libs/servers-api/src/messages';
+import type { Progress } from '#servers-api';
 
 /** The messages of an action's response, one for each line. A last line that was cut off is dropped. */
 export async function* readProgress(response: Response): AsyncGenerator<Progress> {

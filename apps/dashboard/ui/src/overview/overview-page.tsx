@@ -8,6 +8,7 @@ import { usePageTitle } from '../router/page-title';
 import { useSession } from '../session';
 import { CapacityCard } from './capacity-card';
 import { FairSharesCard } from './fair-shares-card';
+import { Safety } from './safety';
 import { type Count, useOverview } from './use-overview';
 
 const messages = defineMessages({
@@ -65,6 +66,7 @@ export function OverviewPage() {
         <h1>{t.title}</h1>
         <span className="muted">{[namespace ?? session.cluster, session.version].join(' · ')}</span>
       </div>
+      <Safety namespace={namespace} />
       {content}
     </div>
   );

@@ -87,17 +87,19 @@ interface ObjectActionsProps {
   type: ResourceType;
   /** The whole object in its latest version. */
   object: KubernetesObject;
+  without?: ActionId;
   onDeleted?: () => void;
 }
 
 /** Buttons for what can be done with an object. */
-export function ObjectActions({ type, object, onDeleted }: ObjectActionsProps) {
+export function ObjectActions({ type, object, without, onDeleted }: ObjectActionsProps) {
   const t = useMessages(messages);
   const { client } = useCluster();
   const [open, setOpen] = useState<ActionId>();
   const [running, setRunning] = useState<ActionId>();
   const [result, setResult] = useState<string | Error>();
   const requests = useMemo(() => new ActionRequests(client, type, object as ActionObject), [client, type, object]);
+  const actions = actionsOf(type, object as ActionObject).filter(({ id }) => id !== without);
   const OpenDialog = open && dialogs[open];
 
   const start = (id: ActionId): void => {
@@ -112,7 +114,7 @@ export function ObjectActions({ type, object, onDeleted }: ObjectActionsProps) {
   return (
     <div className="object-actions">
       <div className="action-buttons" role="group" aria-label={t.actions}>
-        {actionsOf(type, object as ActionObject).map(({ id, access }) => (
+        {actions.map(({ id, access }) => (
           <ActionButton
             key={id}
             label={t[id]}

@@ -69,16 +69,23 @@ export function UsageCharts({ type, object }: UsageChartsProps) {
   if (names.length === 0) return <Notice kind="empty" title={t.noPods} />;
   return (
     <div className="stack">
-      <div>
-        <Select aria-label={t.period} value={period} onChange={(value) => setPeriod(Number(value))}>
-          {hours.map((count) => (
-            <option key={count} value={count}>
-              {count <= 24 ? t.hours(count) : t.days(count / 24)}
-            </option>
-          ))}
-        </Select>
-      </div>
+      <PeriodSelect period={period} setPeriod={setPeriod} />
       <Charts subject={subject} period={period * 3600} />
+    </div>
+  );
+}
+
+export function PeriodSelect({ period, setPeriod }: { period: number; setPeriod: (hours: number) => void }) {
+  const t = useMessages(messages);
+  return (
+    <div>
+      <Select aria-label={t.period} value={period} onChange={(value) => setPeriod(Number(value))}>
+        {hours.map((count) => (
+          <option key={count} value={count}>
+            {count <= 24 ? t.hours(count) : t.days(count / 24)}
+          </option>
+        ))}
+      </Select>
     </div>
   );
 }

@@ -1,0 +1,100 @@
+import type { Disk, DiskUse, Machine } from '#servers-api';
+import { type Node } from '../api-types';
+import { Notice, Section, Status } from '../components';
+import { defineMessages, useMessages } from '../i18n';
+import { useCluster, useFeed } from '../kubernetes-react';
+import { useServersList } from '../operations/servers-api';
+import { Meter } from '../overview/meter';
+import { formatBytes } from '../quantity';
+import { ObjectActions } from '../tools/actions/object-actions';
+import { PolledPage } from './polled-page';
+
+const messages = defineMessages({
+  en: {
+    title: 'Servers',
+    server: 'Server',
+    worker: 'Worker',
+    cordoned: 'Cordoned',
+    components: 'Components',
+    data: 'Data disk',
+    pool: 'Pool of replicated volumes',
+    backups: 'Backups',
+    store: 'Store',
+    images: 'Images',
+    containers: 'Containers',
+    volumes: 'Local volumes',
+    logs: 'Logs',
+    used: 'Used',
+    full: (date: string) => `At the present rate, it is full on ${date}.`,
+  },
+  zh: {
+    title: '服务器',
+    server: '服务器',
+    worker: '工作节点',
+    cordoned: '已封锁',
+    components: '组件',
+    data: '数据盘',
+    pool: '复制卷的存储池',
+    backups: '备份',
+    store: '集群存储',
+    images: '镜像',
+    containers: '容器',
+    volumes: '本地卷',
+    logs: '日志',
+    used: '已用',
+    full: (date) => `按当前速度，将于 ${date} 写满。`,
+  },
+});
+
+export function ServersPage() {
+  const t = useMessages(messages);
+  return (
+    <PolledPage title={t.title} list={useServersList('servers')}>
+      {({ items }) => items.map((machine) => <MachineCard key={machine.name} {...machine} />)}
+    </PolledPage>
+  );
+}
+
+function MachineCard({ name, role, address, version, problem, components, disks }: Machine) {
+  const t = useMessages(messages);
+  const { discovery, feeds } = useCluster();
+  const type = discovery.find('', 'nodes');
+  const node = useFeed(type && feeds.objects<Node>(type, {}))?.items.find(({ metadata }) => metadata.name === name);
+  return (
+    <Section title={name}>
+      <div className="stack section-note">
+        <p>{[t[role], address, version, node?.spec?.unschedulable && t.cordoned].filter(Boolean).join(' · ')}</p>
+        {problem && <Notice kind="error" title={problem} />}
+        <div className="action-buttons" role="group" aria-label={t.components}>
+          {components.map((one) => (
+            <Status key={one.name} tone={one.problem ? 'danger' : 'success'}>
+              {one.problem ? `${one.name}: ${one.problem}` : one.name}
+            </Status>
+          ))}
+        </div>
+        {type && node && <ObjectActions type={type} object={node} without="delete" />}
+      </div>
+      <div className="capacity">
+        {disks.map((disk) => (
+          <DiskUsage key={disk.name} {...disk} />
+        ))}
+      </div>
+    </Section>
+  );
+}
+
+function DiskUsage({ name, bytes, usedBytes, uses = {}, fullAt }: Disk) {
+  const t = useMessages(messages);
+  return (
+    <div>
+      <h3>
+        {t[name]} <span className="muted">{formatBytes(bytes)}</span>
+      </h3>
+      <Meter label={t.used} value={usedBytes} of={bytes} text={formatBytes(usedBytes)} kind="usage" />
+      {Object.entries(uses).map(([use, size]) => (
+        <Meter key={use} label={t[use as DiskUse]} value={size} of={bytes} text={formatBytes(size)} />
+      ))}
+      {fullAt && <p>{t.full(new Date(fullAt).toLocaleDateString())}</p>}
+    </div>
+  );
+}

@@ -1,0 +1,81 @@
+import { useState } from 'react';
+import type { Snapshot, Volume } from '#servers-api';
+import { Age, Section } from '../components';
+import { useDashboardApi } from '../dashboard-api';
+import { useMessages } from '../i18n';
+import { RowTable } from '../operations';
+import { actionAccess } from '../operations/servers-api';
+import { formatBytes } from '../quantity';
+import { ActionButton } from '../tools/actions/object-actions';
+import { RequestError } from '../tools/common/request-error';
+import { Chart } from '../tools/usage/chart';
+import { PeriodSelect } from '../tools/usage/usage-charts';
+import { usePolled } from '../use-polled';
+import { type VolumeRequest } from './volume-dialog';
+import { volumeMessages } from './volume-messages';
+
+export function VolumeDetails({ volume, open }: { volume: Volume; open: (request: VolumeRequest) => void }) {
+  const t = useMessages(volumeMessages);
+  const { claim, standbys, snapshots, hasLoss } = volume;
+  const [namespace] = claim.split('/');
+  const patchAccess = { verb: 'patch', resource: 'persistentvolumeclaims', namespace };
+  const button = (action: VolumeRequest['action'], snapshot?: string) => {
+    const access = action === 'expand' ? patchAccess : actionAccess('volumes', action, namespace);
+    return <ActionButton label={t[action]} access={access} run={() => open({ action, claim, snapshot })} />;
+  };
+  const snapshotButtons = ({ name, kind }: Snapshot) => (
+    <div className="action-buttons">
+      {button('rollback', name)}
+      {kind !== 'history' && button('delete-snapshot', name)}
+    </div>
+  );
+  const isLocal = volume.kind === 'local';
+  return (
+    <>
+      <div className="action-buttons">
+        {!isLocal && button('snapshot')}
+        {button('expand')}
+        {standbys.length > 0 && button('promote')}
+        {hasLoss && button('accept-loss')}
+      </div>
+      <UsageChart {...volume} />
+      <Section title={t.snapshots}>
+        <RowTable
+          rows={snapshots.toReversed()}
+          rowKey={({ name }) => name}
+          empty={isLocal ? t.local : t.none}
+          columns={[
+            [t.name, ({ name }) => name],
+            [t.age, ({ time }) => <Age since={time} />],
+            [t.kind, ({ kind }) => t[kind]],
+            [t.primary, ({ nodes }) => nodes.join(', ')],
+            [t.actions, snapshotButtons],
+          ]}
+        />
+      </Section>
+    </>
+  );
+}
+
+function UsageChart({ claim, usedBytes }: Volume) {
+  const t = useMessages(volumeMessages);
+  const api = useDashboardApi();
+  const [hours, setHours] = useState(24);
+  const [namespace, name] = claim.split('/');
+  const query = { kind: 'PersistentVolumeClaim', namespace, name, since: `${hours}h` };
+  const { value, error } = usePolled<{ items: { time: string; storage: number }[] }>(
+    (signal) => api.request('GET', '/history/metrics', { query, signal }),
+    [api, claim, hours],
+    () => 60_000,
+  );
+  if (error) return <RequestError error={error} />;
+  const samples = [...(value?.items ?? []), { time: new Date().toISOString(), storage: usedBytes ?? null }];
+  const times = samples.map(({ time }) => Date.parse(time) / 1000);
+  const line = { label: t.used, color: '--log-3', values: samples.map(({ storage }) => storage) };
+  return (
+    <>
+      <PeriodSelect period={hours} setPeriod={setHours} />
+      <Chart title={t.used} times={times} lines={[line]} format={formatBytes} isBinary />
+    </>
+  );
+}

@@ -1,0 +1,59 @@
+import { useState } from 'react';
+import { Notice, TextField } from '../components';
+import { useMessages } from '../i18n';
+import { patchTypes } from '../kubernetes';
+import { useCluster } from '../kubernetes-react';
+import { OperationDialog } from '../operations';
+import { serversPath } from '../operations/servers-api';
+import { ActionDialog } from '../tools/actions/action-dialog';
+import { volumeMessages } from './volume-messages';
+
+type ServerAction = 'snapshot' | 'rollback' | 'promote' | 'undelete' | 'delete-snapshot' | 'accept-loss';
+
+export interface VolumeRequest {
+  action: ServerAction | 'expand';
+  /** `namespace/name` */
+  claim: string;
+  snapshot?: string;
+  volume?: string;
+}
+
+/** `field` is an optional text in the request. An action with a plan or a warning can lose data. */
+const forms: Record<ServerAction, { field?: 'as' | 'to'; hasPlan?: true; warning?: 'deletion' | 'loss' }> = {
+  snapshot: { field: 'as' },
+  rollback: { hasPlan: true },
+  promote: { field: 'to', hasPlan: true },
+  undelete: { field: 'as', hasPlan: true },
+  'delete-snapshot': { warning: 'deletion' },
+  'accept-loss': { warning: 'loss' },
+};
+
+export function VolumeDialog({ action, claim, snapshot, volume, onClose }: VolumeRequest & { onClose: () => void }) {
+  const t = useMessages(volumeMessages);
+  const { client } = useCluster();
+  const [text, setText] = useState('');
+  const [namespace, name = ''] = claim.split('/');
+  const frame = { title: [t[action], claim, snapshot].filter(Boolean).join(' · '), submit: t[action], onClose };
+  if (action === 'expand') {
+    const path = `/api/v1/namespaces/${namespace}/persistentvolumeclaims/${name}`;
+    const body = { spec: { resources: { requests: { storage: text } } } };
+    return (
+      <ActionDialog {...frame} run={() => client.request('PATCH', path, { body, contentType: patchTypes.merge })}>
+        <TextField label={t.size} hint={t.sizeHint} required value={text} onChange={setText} />
+      </ActionDialog>
+    );
+  }
+  const { field, hasPlan, warning } = forms[action];
+  const notice = warning && <Notice kind="warning" title={t[warning]} />;
+  return (
+    <OperationDialog
+      {...frame}
+      path={serversPath(namespace, 'volumes', name, action)}
+      body={{ snapshot, volume, ...(field && text && { [field]: text }) }}
+      hasPlan={hasPlan}
+      confirmName={hasPlan || warning ? name : undefined}
+    >
+      {field ? <TextField label={t[field]} value={text} onChange={setText} /> : notice}
+    </OperationDialog>
+  );
+}

@@ -1,0 +1,93 @@
+import { useState } from 'react';
+import type { UnclaimedData, Volume } from '#servers-api';
+import { useNamespace } from '../cluster';
+import { Age, Button, formatAge, onDemand, Section, Status } from '../components';
+import { useMessages } from '../i18n';
+import { RowTable } from '../operations';
+import { useServersList } from '../operations/servers-api';
+import { formatBytes } from '../quantity';
+import { Link, useLocation } from '../router';
+import { PolledPage } from './polled-page';
+import { VolumeDialog, type VolumeRequest } from './volume-dialog';
+import { volumeMessages } from './volume-messages';
+
+const VolumeDetails = onDemand(async () => (await import('./volume-details')).VolumeDetails);
+
+/** All volumes, or with `?claim=namespace/name` one of them. */
+export function VolumesPage() {
+  const t = useMessages(volumeMessages);
+  const namespace = useNamespace();
+  const chosen = useLocation().query.get('claim');
+  const list = useServersList('volumes', chosen?.split('/')[0] ?? namespace);
+  // The dialog outlives the row that has opened it.
+  const [request, setRequest] = useState<VolumeRequest>();
+  const isShown = ({ claim }: { claim?: string }) => !chosen || claim === chosen;
+  const volume = list.value?.items.find(({ claim }) => claim === chosen);
+  return (
+    <PolledPage title={chosen ?? t.title} list={list}>
+      {({ items, unclaimed }) => (
+        <>
+          <VolumeTable volumes={items.filter(isShown)} />
+          {volume && <VolumeDetails volume={volume} open={setRequest} />}
+          {unclaimed.some(isShown) && <UnclaimedTable rows={unclaimed.filter(isShown)} open={setRequest} />}
+          {request && <VolumeDialog {...request} onClose={() => setRequest(undefined)} />}
+        </>
+      )}
+    </PolledPage>
+  );
+}
+
+function VolumeTable({ volumes }: { volumes: readonly Volume[] }) {
+  const t = useMessages(volumeMessages);
+  const usage = ({ usedBytes, bytes }: Volume) =>
+    `${usedBytes === undefined ? '?' : formatBytes(usedBytes)} / ${formatBytes(bytes)}`;
+  const server = ({ primary, movingTo, isPrimaryReady, problem = isPrimaryReady ? '' : t.notReady }: Volume) => {
+    const place = movingTo ? `${primary} → ${movingTo}` : primary;
+    return problem ? <Status tone="danger">{`${place}: ${problem}`}</Status> : place;
+  };
+  const copy = ({ node, ageSeconds }: Volume['standbys'][number]) =>
+    `${node} (${ageSeconds === null ? t.noCopy : formatAge(ageSeconds * 1000)})`;
+  return (
+    <div className="card">
+      <RowTable
+        rows={volumes}
+        rowKey={({ volume }) => volume}
+        empty={t.noVolumes}
+        columns={[
+          [t.claim, ({ claim }) => <Link to={`/volumes?claim=${claim}`}>{claim}</Link>],
+          [t.used, usage],
+          [t.primary, server],
+          [t.standbys, ({ standbys }) => standbys.map(copy).join(', ') || <Status tone="progress">{t.none}</Status>],
+          [t.snapshots, ({ snapshots }) => snapshots.length],
+        ]}
+      />
+    </div>
+  );
+}
+
+function UnclaimedTable({ rows, open }: { rows: readonly UnclaimedData[]; open: (request: VolumeRequest) => void }) {
+  const t = useMessages(volumeMessages);
+  const undelete = ({ claim, volume, state }: UnclaimedData) =>
+    claim && state !== 'superseded' ? (
+      <Button onClick={() => open({ action: 'undelete', claim, volume })}>{t.undelete}</Button>
+    ) : (
+      <code>nestor volume adopt {volume}</code>
+    );
+  return (
+    <Section title={t.unclaimed}>
+      <RowTable
+        rows={rows}
+        rowKey={({ volume }) => volume}
+        empty={t.none}
+        columns={[
+          [t.claim, ({ claim, volume }) => claim ?? volume],
+          [t.state, ({ state }) => state],
+          [t.age, ({ deletedAt }) => <Age since={deletedAt} />],
+          [t.size, ({ size }) => size],
+          [t.primary, ({ nodes }) => nodes.join(', ')],
+          [t.actions, undelete],
+        ]}
+      />
+    </Section>
+  );
+}
