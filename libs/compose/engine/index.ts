@@ -10,6 +10,7 @@ export { copyFiles, type CopyOptions, parseCopy } from './src/files/cp';
 export { selectWatched, watch } from './src/files/watch';
 export { type LivePod } from './src/state/pod-state';
 export { ProjectObjects } from './src/state/project-objects';
+export { listReleases } from './src/state/releases';
 export { findPublishedPort, listProjects, listReplicas, type Replica } from './src/state/replica-list';
 export { requireRunningPods } from './src/state/replicas';
 export {
@@ -21,5 +22,6 @@ export {
   type Session,
 } from './src/state/session';
 export { buildProject, pullProject } from './src/up/project-images';
+export { rollback, type RollbackOptions } from './src/up/rollback';
 export { up, type UpSummary } from './src/up/up';
 export { checkFlags, type UpOptions } from './src/up/up-flags';

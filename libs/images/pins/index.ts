@@ -1,5 +1,5 @@
 /** The objects and annotations of uploaded images (ADR 57), without the code that transfers them. */
-export { imageNamesOf, pinAnnotation, type Pins, readPins, taggedName } from './src/pins';
+export { formatPins, imageNamesOf, listPins, pinAnnotation, type Pins, readPins, taggedName } from './src/pins';
 export {
   blobsOf,
   type ImageVersion,

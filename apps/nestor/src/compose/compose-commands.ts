@@ -25,6 +25,7 @@ export function addComposeCommands(root: Command): void {
       .option('--context <name>', 'a context of the kubeconfig');
   addUpAndDown(onCluster);
   addLifecycleCommands(onCluster);
+  addReleaseCommands(onCluster);
   addPsAndLogs(onCluster);
   addRun(onCluster('run'));
   addFileCommands(onCluster);
@@ -125,7 +126,8 @@ function addLifecycleCommands(onCluster: (name: string) => Command): void {
   add('start', 'start the services that are stopped or have exited, and those that they depend on')
     .option('--wait', 'wait until the services are healthy')
     .addOption(waitTimeout());
-  add('restart', 'stop and start the services; only up applies changes of the files')
+  add('restart', 'restart the services; only up applies changes of the files')
+    .option('--dry-run', 'only print which services keep serving')
     .option('--no-deps', 'do not restart the services that depend on these with restart: true')
     .addOption(stopTimeout());
   add('kill', 'stop the services at once, or send them a signal').option(
@@ -144,6 +146,22 @@ function addLifecycleCommands(onCluster: (name: string) => Command): void {
     .option('--down-project', 'then remove the services of the project')
     .action(async (services: string[], _, command: Command) =>
       (await import('./lifecycle.js')).wait(services, optionsOf(command)),
+    );
+}
+
+function addReleaseCommands(onCluster: (name: string) => Command): void {
+  onCluster('releases')
+    .description('print the releases of the project on a remote cluster')
+    .addOption(new Option('--format <format>', 'the format').choices(['table', 'json']).default('table'))
+    .action(async (_, command: Command) => (await import('./releases.js')).releases(optionsOf(command)));
+  onCluster('rollback')
+    .description('return all services to the images and settings of a release; volumes keep their data')
+    .argument('[release]', 'its number; default: the last deployed release before what runs now', integer(1, 1e9))
+    .option('--dry-run', 'only print the plan')
+    .option('--no-jobs', 'leave the services alone that run once, such as migrations')
+    .addOption(waitTimeout())
+    .action(async (release: number | undefined, _, command: Command) =>
+      (await import('./releases.js')).rollback(release, optionsOf(command)),
     );
 }
 

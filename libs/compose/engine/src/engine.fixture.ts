@@ -38,6 +38,12 @@ export class Shop {
   /** Deletes the pods of a Deployment with it, as the garbage collector would. */
   private readonly client: ObjectClient = {
     ...this.api.client,
+    // The search for the causes of a failure finds nothing.
+    raw: async () => ({ metadata: {}, items: [] }),
+    create: async (resource, object, options) =>
+      resource.kind === 'SelfSubjectReview'
+        ? ({ status: { userInfo: { username: 'ann' } } } as never)
+        : this.api.client.create(resource, object, options),
     delete: async (resource, key, options) => {
       if (resource.kind === 'Deployment') this.removePods(key.name);
       await this.api.client.delete(resource, key, options);
@@ -69,6 +75,11 @@ export class Shop {
       named,
       flags,
     );
+  }
+
+  /** A session without a file, as with `--project-name`. */
+  session(): Session {
+    return this.open({}, {}, () => ({ name: 'shop' }));
   }
 
   /** From now on the cluster is on this machine, and each image has these `VOLUME`s. */
@@ -164,7 +175,9 @@ export class Shop {
     for (const deployment of api.list(resources.deployments)) {
       const { replicas = 1, template } = deployment.spec!;
       this.removePods(deployment.metadata!.name!);
-      const containerStatuses = [{ ready: true, restartCount: 0, state: { running: {} } }];
+      const isMissing = template.spec?.containers[0]?.image === 'missing';
+      const state = isMissing ? { waiting: { reason: 'ErrImagePull' } } : { running: {} };
+      const containerStatuses = [{ ready: !isMissing, restartCount: 0, state }];
       for (let index = 0; index < replicas; index++) {
         const metadata = { ...template.metadata, namespace: 'shop', name: `${deployment.metadata!.name}-${index}` };
         const pod = {

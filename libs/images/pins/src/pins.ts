@@ -9,12 +9,19 @@ export const pinAnnotation = 'images.nestor.dev/versions';
 export type Pins = ReadonlyMap<string, string>;
 
 export function readPins(pod: DeepReadonly<PodTemplateSpec> | undefined): Pins {
-  const pins = new Map<string, string>();
-  for (const word of pod?.metadata?.annotations?.[pinAnnotation]?.split(' ') ?? []) {
+  return new Map(listPins(pod));
+}
+
+/** Pairs of name and ID. A ConfigMap may have several versions of one name. */
+export function listPins(object: DeepReadonly<PodTemplateSpec> | undefined): [string, string][] {
+  return (object?.metadata?.annotations?.[pinAnnotation]?.split(' ') ?? []).flatMap((word): [string, string][] => {
     const [, image, id] = /^([^=]+)=(sha256:[0-9a-f]{64})$/.exec(word) ?? [];
-    if (image !== undefined && id !== undefined) pins.set(image, id);
-  }
-  return pins;
+    return image !== undefined && id !== undefined ? [[image, id]] : [];
+  });
+}
+
+export function formatPins(pins: Iterable<readonly [string, string]>): string {
+  return [...pins].map(([image, id]) => `${image}=${id}`).join(' ');
 }
 
 /** The normalized name. Undefined if an image cannot have it as a tag: it is invalid, an ID, or has a digest. */

@@ -6,7 +6,7 @@ import {
   type PodTemplateSpec,
   resources,
 } from '#api';
-import { imageNamesOf, readPins, uploadedImages } from '#images/pins';
+import { imageNamesOf, listPins, readPins, uploadedImages } from '#images/pins';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
 import { type ResourceTable } from '../../core/resources/resource-table';
 import { type ServedResource } from '../../core/resources/served-resource';
@@ -50,7 +50,7 @@ export function cachedObjects<T extends KubernetesObject>(
 
 /** All uses of image names in a namespace, according to the cache. */
 export function listImageUses(table: ResourceTable, namespace: string): ImageUse[] {
-  return holders.flatMap(([definition, templateOf]) =>
+  const ofWorkloads = holders.flatMap(([definition, templateOf]) =>
     cachedObjects(table.require(definition), namespace).flatMap((object) => {
       const user = `${definition.singular}/${object.metadata?.name}`;
       try {
@@ -63,4 +63,9 @@ export function listImageUses(table: ResourceTable, namespace: string): ImageUse
       }
     }),
   );
+  // The releases of a Compose project outlive its workloads and their rollout histories.
+  const ofReleases = cachedObjects(table.require(resources.configMaps), namespace).flatMap((object) =>
+    listPins(object).map(([image, id]) => ({ user: `configmap/${object.metadata?.name}`, image, id })),
+  );
+  return [...ofWorkloads, ...ofReleases];
 }

@@ -14,9 +14,12 @@ import {
   serviceLabel,
   type ServicePlan,
 } from '#compose';
+import { readPins } from '#images/pins';
 import { UserError } from '#machinery';
 import { startOnAttachAnnotation } from '#pods';
 import { type LiveObject, type ProjectObjects } from '../state/project-objects';
+import { imageIdsOf, pinImages } from '../state/revisions';
+import { type LiveWorkload } from '../state/service-state';
 import { saltOf } from '../up/private-values';
 import { type UpOptions } from '../up/up-flags';
 import { type ProcessOptions } from './exec';
@@ -96,6 +99,11 @@ export async function createOneOffPod(
   const policies: NetworkPolicy[] = service.objects.filter(({ kind }) => kind === 'NetworkPolicy');
   const secrets = service.objects.filter(saltOf);
   const isGated = policies.length + secrets.length > 0;
+  const live: LiveWorkload | undefined = await objects.find(service.workload.kind, service.workload.metadata.name);
+  // After a rollback, the image that was built for the service is not the latest upload.
+  const isPinned = imageIdsOf(service.workload).some(([, id]) =>
+    [...readPins(live?.spec?.template).values()].includes(id),
+  );
   const manifest: Manifest & Pod = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -105,6 +113,7 @@ export async function createOneOffPod(
       labels: { ...labels, ...matchLabels, [roleLabel]: 'one-off', [oneOffLabel]: labelValue(service.name) },
       annotations: {
         ...metadata.annotations,
+        ...(isPinned && pinImages(live?.spec?.template)),
         ...(isAttached && { [startOnAttachAnnotation]: service.container.name }),
       },
     },

@@ -18,6 +18,7 @@ it('removes each service before its dependency, and keeps only the volumes', asy
   expect(shop.lines).toEqual([
     'Service web removed',
     'Service db removed',
+    'Releases of shop removed',
     'Kept the volumes data, files; down --volumes deletes them',
   ]);
 });

@@ -5,6 +5,7 @@ import { findDataAtRisk } from '../state/container-data';
 import { removeNamespaceIfEmpty } from '../state/namespace';
 import { recordNodePaths } from '../state/node-paths';
 import { isClaim, isWorkload, type LiveObject, serviceOf, shownName } from '../state/project-objects';
+import { deleteReleases, listReleases } from '../state/releases';
 import { checkServiceNames } from '../state/replicas';
 import { type Session } from '../state/session';
 import {
@@ -50,6 +51,9 @@ export async function down(session: Session, named: readonly string[], options: 
   }
   const staying = owned.filter((object) => isWorkload(object) && !removable.includes(object));
   if (named.length === 0) reportKeptServices(session, staying);
+  const releases = staying.length === 0 && named.length === 0 ? await listReleases(objects) : [];
+  await deleteReleases(objects, releases);
+  if (releases.length > 0) reporter.say(`Releases of ${objects.project} removed`);
   await removeOrKeepClaims(session, named, owned, staying, options);
   if (await removeNamespaceIfEmpty(objects)) reporter.say(`Namespace ${objects.namespace} removed`);
 }

@@ -1,5 +1,5 @@
 // The commands that act on the services as they are in the cluster. As in Docker, they apply no changes of the files.
-import { dependenciesOf, labelValue, type ServicePlan } from '#compose';
+import { dependenciesOf, labelValue, type Project, type Service, type ServicePlan } from '#compose';
 import { UserError } from '#machinery';
 import { findDataAtRisk } from '../state/container-data';
 import { recordNodePaths } from '../state/node-paths';
@@ -7,11 +7,30 @@ import { Observer } from '../state/observer';
 import { splitByService } from '../state/pod-members';
 import { isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
 import { checkServiceNames } from '../state/replicas';
-import { dependsOnAnnotation } from '../state/revisions';
+import { dependsOnAnnotation, renewPods } from '../state/revisions';
 import { type Session } from '../state/session';
-import { checkWholePods, inStopOrder, removeWithAnonymousVolumes, selectRemovable, servicesIn } from './removal';
+import {
+  checkWholePods,
+  formatServices,
+  inStopOrder,
+  removeWithAnonymousVolumes,
+  selectRemovable,
+  servicesIn,
+} from './removal';
 import { ServiceStarter } from './start-services';
-import { hasExited, listPods, signalRequest, startWorkload, type StopOptions, stopWorkload } from './workload-control';
+import {
+  canRoll,
+  hasExited,
+  isStopped,
+  listPods,
+  overlaps,
+  signalRequest,
+  startWorkload,
+  type StopOptions,
+  stopWorkload,
+} from './workload-control';
+
+const plainOrder = { condition: 'service_started', required: true, restart: false } as const;
 
 type Named = readonly string[];
 
@@ -25,6 +44,11 @@ interface WaitOptions {
   readonly wait?: boolean;
   /** Seconds. */
   readonly waitTimeout?: number;
+}
+
+interface RestartOptions extends StopOptions {
+  readonly deps: boolean;
+  readonly dryRun?: boolean;
 }
 
 export async function stop(session: Session, named: Named, options: StopOptions): Promise<void> {
@@ -49,15 +73,44 @@ export async function start(session: Session, named: Named, options: WaitOptions
   if (problem !== undefined) throw new UserError(`${problem}; nestor compose up creates it`);
 }
 
-export async function restart(session: Session, named: Named, options: StopOptions & { deps: boolean }): Promise<void> {
+export async function restart(session: Session, named: Named, options: RestartOptions): Promise<void> {
   const selection = await select(session, named);
   const services = new Set(selection.services);
   for (const service of options.deps ? services : [])
     for (const other of selection.project?.selected.map(labelValue) ?? [])
       if (findDependencies(selection, other).some((one) => one.restart && one.name === service)) services.add(other);
   const all = { ...selection, services: [...services] };
+  const workloads = selectWorkloads(all).filter((one) => servicesIn(one).length > 0);
+  // On a developer's cluster, replicas restart together, as in Docker.
+  const isProduction = session.cluster.local?.isServer !== false;
+  const rolling = workloads.filter((one) => canRoll(one) && !isStopped(one) && (isProduction || overlaps(one)));
+  if (options.dryRun === true) {
+    for (const one of workloads) {
+      const how = `restarts, and ${rolling.includes(one) ? 'keeps serving' : 'is unavailable'} meanwhile`;
+      session.reporter.say(`${serviceOf(one)} ${one.kind === 'Job' ? 'runs again' : how}`);
+    }
+    return session.reporter.say('Volumes keep their data. Other files that the containers have written are lost.');
+  }
+  if (rolling.length > 0) return restartInOrder(all, rolling, options);
   await stopServices(all, options);
   await startServices({ ...all, owned: await all.objects.owned() }, {}, (dependency) => dependency.restart);
+}
+
+/** Restarts each service after its dependencies, so that it finds their new addresses. The `rolling` workloads never stop. */
+async function restartInOrder(selection: Selection, rolling: LiveObject[], options: StopOptions): Promise<void> {
+  const { objects, reporter } = selection;
+  await checkContainerData(selection, selectWorkloads(selection));
+  if (options.timeout !== undefined)
+    reporter.warn(undefined, `--timeout does not apply to ${formatServices(rolling)}, whose requests must finish`);
+  const restartOne = async (workload: LiveObject): Promise<boolean> => {
+    if (rolling.includes(workload))
+      await objects.patch(workload, { spec: { template: { metadata: { annotations: renewPods(workload) } } } });
+    // A port forwarder of a rolling service keeps running.
+    if (rolling.map(serviceOf).includes(serviceOf(workload))) return true;
+    await stopWorkload(objects, workload, options);
+    return startWorkload(objects, (await objects.find(workload.kind, workload.metadata?.name)) ?? workload);
+  };
+  await startServices(selection, { wait: true }, () => true, restartOne);
 }
 
 export async function kill(session: Session, named: Named, options: { signal: string }): Promise<void> {
@@ -131,18 +184,20 @@ async function listRunningPods(selection: Selection) {
 
 /** With labels as names. Without the files, only the order is known. */
 function findDependencies({ project, owned }: Selection, service: string): ServicePlan['dependencies'] {
-  const defaults = { condition: 'service_started', required: true, restart: false } as const;
-  const declared = Object.entries(project?.services ?? {}).find(([name]) => labelValue(name) === service)?.[1];
-  if (declared !== undefined)
-    return Object.entries(dependenciesOf(declared)).map(([name, one]) => ({
-      ...defaults,
-      ...one,
-      name: labelValue(name),
-    }));
-  return owned
-    .filter((object) => serviceOf(object) === service)
-    .flatMap(({ metadata }) => metadata?.annotations?.[dependsOnAnnotation]?.split(',') ?? [])
-    .map((name) => ({ ...defaults, name: labelValue(name) }));
+  const declared = project && declaredDependencies(project)[service];
+  return declared ?? owned.filter((object) => serviceOf(object) === service).flatMap(recordedDependencies);
+}
+
+/** With labels as keys and names. */
+export function declaredDependencies({ services }: Project): Record<string, ServicePlan['dependencies']> {
+  const list = (service: Service) =>
+    Object.entries(dependenciesOf(service)).map(([name, one]) => ({ ...plainOrder, ...one, name: labelValue(name) }));
+  return Object.fromEntries(Object.entries(services).map(([name, service]) => [labelValue(name), list(service)]));
+}
+
+export function recordedDependencies({ metadata }: LiveObject): ServicePlan['dependencies'] {
+  const names = metadata?.annotations?.[dependsOnAnnotation]?.split(',') ?? [];
+  return names.map((name) => ({ ...plainOrder, name: labelValue(name) }));
 }
 
 /** The services that would wait for the health or completion of a removed service, and their dependents, each with the reason. */
@@ -163,13 +218,7 @@ function findBlocked(selection: Selection, services: readonly string[]): Map<str
 export async function stopServices(selection: Selection, options: StopOptions): Promise<void> {
   const { objects } = selection;
   const workloads = selectWorkloads(selection);
-  for (const [service, paths] of await findDataAtRisk(selection)) {
-    if (workloads.flatMap(servicesIn).includes(service))
-      throw new UserError(
-        `${service} has the data of ${paths.join(', ')} in its container, and stopping would delete it; ` +
-          'save what you need with nestor compose exec; then down and up give it a new volume',
-      );
-  }
+  await checkContainerData(selection, workloads);
   for (const group of inStopOrder(workloads)) {
     await Promise.all(group.map((workload) => stopWorkload(objects, workload, options)));
     for (const service of group.flatMap(servicesIn))
@@ -177,10 +226,21 @@ export async function stopServices(selection: Selection, options: StopOptions): 
   }
 }
 
+async function checkContainerData(session: Session, workloads: readonly LiveObject[]): Promise<void> {
+  for (const [service, paths] of await findDataAtRisk(session)) {
+    if (workloads.flatMap(servicesIn).includes(service))
+      throw new UserError(
+        `${service} has the data of ${paths.join(', ')} in its container, and stopping would delete it; ` +
+          'save what you need with nestor compose exec; then down and up give it a new volume',
+      );
+  }
+}
+
 async function startServices(
   selection: Selection,
   { wait, waitTimeout = 600 }: WaitOptions,
   isAwaited: (dependency: ServicePlan['dependencies'][number]) => boolean,
+  startOne = (workload: LiveObject) => startWorkload(selection.objects, workload),
 ): Promise<void> {
   const { objects } = selection;
   const workloads = selectWorkloads(selection);
@@ -189,8 +249,7 @@ async function startServices(
     .map((workload) => {
       const name = serviceOf(workload) ?? '';
       const own = workloads.filter((one) => serviceOf(one) === name);
-      const startOwn = async () =>
-        (await Promise.all(own.map((one) => startWorkload(objects, one)))).includes(true) ? 'started' : 'unchanged';
+      const startOwn = async () => ((await Promise.all(own.map(startOne))).includes(true) ? 'started' : 'unchanged');
       return { name, workload, dependencies: findDependencies(selection, name).filter(isAwaited), start: startOwn };
     });
   const observer = new Observer(selection, waitTimeout * 1000);

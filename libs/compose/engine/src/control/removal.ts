@@ -1,5 +1,5 @@
 // Decides what `up` and `down` remove. Several sets of files may share a project, such as compose.yaml and compose.test.yaml.
-import { type NetworkPolicy, type PodTemplateSpec } from '#api';
+import { type NetworkPolicy, type PodTemplateSpec, type Volume } from '#api';
 import { anonymousClaimName, claimNameOf, labelValue, oneOffLabel, type Project } from '#compose';
 import { type DeepReadonly, labelSelectorMatcher, UserError } from '#machinery';
 import { splitByService } from '../state/pod-members';
@@ -137,14 +137,13 @@ export function uses(user: LiveObject, object: LiveObject): boolean {
   const variables = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].flatMap(({ env = [] }) => env);
   const secrets = variables.map(({ valueFrom }) => valueFrom?.secretKeyRef?.name);
   if (object.kind === 'Secret' && secrets.includes(object.metadata?.name)) return true;
-  return (spec?.volumes ?? []).some(({ persistentVolumeClaim: claim, configMap, secret }) => {
-    const names: Record<string, string | undefined> = {
-      PersistentVolumeClaim: claim?.claimName,
-      ConfigMap: configMap?.name,
-      Secret: secret?.secretName,
-    };
-    return names[object.kind] === object.metadata?.name;
-  });
+  return (spec?.volumes ?? []).some((volume) => namesByKind(volume)[object.kind] === object.metadata?.name);
+}
+
+/** The object that a volume refers to. */
+export function namesByKind(volume: DeepReadonly<Volume>): Record<string, string | undefined> {
+  const { persistentVolumeClaim: claim, configMap, secret } = volume;
+  return { PersistentVolumeClaim: claim?.claimName, ConfigMap: configMap?.name, Secret: secret?.secretName };
 }
 
 /** `db, web` */

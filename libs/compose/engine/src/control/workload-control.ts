@@ -1,8 +1,8 @@
 // Stops and starts workloads. A stopped service keeps its ended pods, and with them its logs and exit codes, but holds no ports.
 import { randomUUID } from 'node:crypto';
-import { type Deployment, type Job, resources } from '#api';
-import { roleLabel } from '#compose';
-import { ignoring, isConditionTrue } from '#machinery';
+import { type Deployment, type DeploymentSpec, type Job, type JobSpec, type PodSpec, resources } from '#api';
+import { type Manifest, roleLabel } from '#compose';
+import { ignoring, isConditionTrue, jsonEquals } from '#machinery';
 import { deadlineGraceAnnotation, isPodTerminal, signalAnnotation } from '#pods';
 import { splitByService } from '../state/pod-members';
 import { type LivePod, podStateOf } from '../state/pod-state';
@@ -20,6 +20,17 @@ export interface StopOptions {
 
 export function isStopped({ metadata }: LiveObject): boolean {
   return metadata?.annotations?.[stoppedKey] !== undefined;
+}
+
+/** Whether a new pod starts beside its predecessor, and so cannot have the same address. */
+export function overlaps(workload: object): boolean {
+  return Boolean((workload as Deployment).spec?.strategy?.rollingUpdate?.maxSurge);
+}
+
+/** Whether a replica keeps running while the pods are replaced. */
+export function canRoll(workload: object): boolean {
+  const { replicas = 1, strategy } = (workload as Deployment).spec ?? {};
+  return replicas > Number(strategy?.rollingUpdate?.maxUnavailable);
 }
 
 export async function listPods(objects: ProjectObjects, workload: LiveWorkload): Promise<(LivePod & LiveObject)[]> {
@@ -146,12 +157,24 @@ export async function startWorkload(objects: ProjectObjects, workload: LiveWorkl
 
 /** A Job runs only once, so a copy replaces it. */
 async function repeatJob(objects: ProjectObjects, job: LiveWorkload): Promise<void> {
-  const { metadata: { name, namespace, labels, annotations } = {}, spec } = structuredClone(job) as Job;
-  delete annotations?.[stoppedKey];
-  delete spec?.selector;
-  delete spec?.suspend;
-  for (const key of ['controller-uid', 'batch.kubernetes.io/controller-uid'])
-    delete spec?.template.metadata?.labels?.[key];
   await objects.remove([job]);
-  await objects.client.create(resources.jobs, { metadata: { name, namespace, labels, annotations }, spec });
+  await objects.client.create(resources.jobs, toStartedManifest(job));
+}
+
+/** A copy of an object without what controllers and `stop` have added. */
+export function toStartedManifest(live: LiveObject): Manifest {
+  const { status: _, metadata, ...rest } = structuredClone(live) as Manifest & Job;
+  const { name, namespace, labels, annotations: { [stoppedKey]: replicas, ...annotations } = {} } = metadata;
+  const spec: Partial<JobSpec & DeploymentSpec> = rest.spec ?? {};
+  const pod: Partial<PodSpec> = spec.template?.spec ?? {};
+  delete annotations['deployment.kubernetes.io/revision'];
+  if (replicas) spec.replicas = Number(replicas);
+  delete spec.paused;
+  delete spec.suspend;
+  delete pod.nodeSelector?.[stoppedKey];
+  if (jsonEquals(pod.nodeSelector, {})) delete pod.nodeSelector;
+  if (live.kind === 'Job') delete spec.selector;
+  for (const key of ['controller-uid', 'batch.kubernetes.io/controller-uid'])
+    delete spec.template?.metadata?.labels?.[key];
+  return { ...rest, metadata: { name, namespace, labels, annotations } };
 }

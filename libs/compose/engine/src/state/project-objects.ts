@@ -134,12 +134,21 @@ export class ProjectObjects {
     }
     const { metadata, ...rest } = forced ?? manifest;
     const annotations = { ...metadata.annotations, ...origin, [digestAnnotation]: digestOf(manifest) };
-    const object = { ...rest, metadata: { ...metadata, annotations } };
+    return this.replace(live, { ...rest, metadata: { ...metadata, annotations } });
+  }
+
+  /** Creates or replaces an object that already has the annotations of an `apply`. */
+  async write(manifest: Manifest): Promise<Change> {
+    return this.replace(await this.findOwn(manifest), manifest);
+  }
+
+  private async replace(live: LiveObject | undefined, manifest: Manifest): Promise<Change> {
+    const resource = resourceOf(manifest);
     // The pods of a Job cannot be changed, and a Service cannot gain or lose its cluster IP.
     const isImmutable = ['Job', 'Pod'].includes(manifest.kind) || isHeadless(live) !== isHeadless(manifest);
     if (live !== undefined && isImmutable) await this.remove([live]);
-    if (live === undefined || isImmutable) await this.client.create(resource, object);
-    else await this.client.update(resource, object);
+    if (live === undefined || isImmutable) await this.client.create(resource, manifest);
+    else await this.client.update(resource, manifest);
     return live === undefined ? 'created' : 'updated';
   }
 
@@ -195,9 +204,13 @@ export class ProjectObjects {
   }
 }
 
+export function writtenDigest({ metadata }: LiveObject): string | undefined {
+  return metadata?.annotations?.[digestAnnotation];
+}
+
 export function isCurrent(live: LiveObject, manifest: Manifest): boolean {
   const replicasOf = (object: object): unknown => (object as { spec?: { replicas?: number } }).spec?.replicas;
-  const isSame = live.metadata?.annotations?.[digestAnnotation] === digestOf(manifest);
+  const isSame = writtenDigest(live) === digestOf(manifest);
   return isSame && replicasOf(live) === replicasOf(manifest);
 }
 

@@ -1,7 +1,10 @@
+import { randomUUID } from 'node:crypto';
+import { type PodTemplateSpec } from '#api';
 import { digestOf, type ServicePlan } from '#compose';
-import { compareText } from '#machinery';
+import { formatPins, pinAnnotation, readPins } from '#images/pins';
+import { compareText, type DeepReadonly } from '#machinery';
 import { type LiveObject, serviceOf } from './project-objects';
-import { revisionAnnotation } from './service-state';
+import { type LiveWorkload, revisionAnnotation } from './service-state';
 
 type Workload = ServicePlan['workload'];
 
@@ -48,6 +51,23 @@ export function imageIdsOf(workload: LiveObject): [string, string][] {
   const { [imageIdAnnotation]: id, [guestImageIdsAnnotation]: guests = '[]' } = workload.metadata?.annotations ?? {};
   const guestIds = JSON.parse(guests) as [string, string][];
   return id === undefined ? guestIds : [[serviceOf(workload) ?? '', id], ...guestIds];
+}
+
+/** The revision without the random suffix that makes each replacement unique. */
+export function plannedRevision({ spec }: LiveWorkload): string | undefined {
+  return spec?.template.metadata?.annotations?.[revisionAnnotation]?.split('.')[0];
+}
+
+/** The annotations of a template that replace its pods, and keep the versions of its uploaded images. */
+export function renewPods(workload: LiveWorkload): Record<string, string> {
+  const revision = `${plannedRevision(workload)}.${randomUUID()}`;
+  return { [revisionAnnotation]: revision, ...pinImages(workload.spec?.template) };
+}
+
+/** The annotation for the versions that `source` has. It is unique, because admission moves an unchanged one to the latest uploads. */
+export function pinImages(source: DeepReadonly<PodTemplateSpec> | undefined): Record<string, string> {
+  const pins = readPins(source);
+  return pins.size === 0 ? {} : { [pinAnnotation]: `${formatPins(pins)} ${randomUUID()}` };
 }
 
 function withRevision(workload: Workload, revision: string): Workload {

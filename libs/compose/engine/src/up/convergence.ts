@@ -1,11 +1,11 @@
-import { randomUUID } from 'node:crypto';
 import { type Deployment } from '#api';
 import { objectId, type ServicePlan } from '#compose';
+import { readPins } from '#images/pins';
 import { addressKeyAnnotation, restartAnnotation } from '#pods';
-import { isStopped, keepOldestPods, listPods, startWorkload } from '../control/workload-control';
+import { isStopped, keepOldestPods, listPods, overlaps, startWorkload } from '../control/workload-control';
 import { type Change, isCurrent, type LiveObject, type ProjectObjects } from '../state/project-objects';
-import { formatAnnotation } from '../state/revisions';
-import { type LiveWorkload, revisionAnnotation } from '../state/service-state';
+import { formatAnnotation, plannedRevision, renewPods } from '../state/revisions';
+import { type LiveWorkload } from '../state/service-state';
 
 /** On a workload: the IDs that its images had on this machine at the last `up`. */
 const imagesAnnotation = 'compose.nestor.dev/local-image-ids';
@@ -34,6 +34,8 @@ export class Convergence {
     const live = this.existingOf(service);
     if (live === undefined || this.recreated.has(service.name)) return true;
     if (live.kind === 'Job' && !isCurrent(live, service.workload)) return true;
+    // A rollback has pinned the Job, which otherwise runs the latest upload each time.
+    if (live.kind === 'Job' && readPins(live.spec?.template).size > 0) return true;
     return service.dependencies.some(({ name, restart }) => restart && this.recreated.has(name));
   }
 
@@ -109,22 +111,12 @@ export function memberNames({ name, guests = [] }: ServicePlan): string[] {
   return [name, ...guests.map((guest) => guest.name)];
 }
 
-/** A pod that starts beside its predecessor cannot have the same address. */
-function overlaps(workload: object): boolean {
-  return Boolean((workload as Deployment).spec?.strategy?.rollingUpdate?.maxSurge);
-}
-
 function newPodAnnotations({ workload, restart }: ServicePlan): Record<string, string> {
   // The Job controller decides about a pod that is never restarted.
   const hasPolicy = restart !== undefined && workload.spec?.template.spec?.restartPolicy !== 'Never';
   return {
-    [revisionAnnotation]: `${plannedRevision(workload)}.${randomUUID()}`,
+    ...renewPods(workload),
     ...(!overlaps(workload) && { [addressKeyAnnotation]: workload.metadata.name }),
     ...(hasPolicy && { [restartAnnotation]: restart }),
   };
-}
-
-/** The revision without the random suffix that makes each replacement unique. */
-function plannedRevision({ spec }: LiveWorkload): string | undefined {
-  return spec?.template.metadata?.annotations?.[revisionAnnotation]?.split('.')[0];
 }

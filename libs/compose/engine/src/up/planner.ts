@@ -1,4 +1,4 @@
-import { type ResourceQuota, resources } from '#api';
+import { type ResourceQuota } from '#api';
 import {
   convertProject,
   isDeployed,
@@ -13,9 +13,8 @@ import { type DeepReadonly, jsonEquals, UserError } from '#machinery';
 import { ensureNamespace } from '../state/namespace';
 import { isClaim, isCurrent, isWorkload, type LiveObject, type ProjectObjects } from '../state/project-objects';
 import { withRevisions } from '../state/revisions';
-import { selectPods } from '../state/service-state';
 import { checkFreePorts } from '../state/target';
-import { checkQuota, dryRunPods } from './admission';
+import { checkAdmission } from './admission';
 import { Convergence } from './convergence';
 import { reportVisiblePasswords, saltOf, withPrivateValues } from './private-values';
 import { isRecreated, type UpRequest, withoutDependencies, withoutNetworkObjects } from './up-flags';
@@ -100,17 +99,7 @@ export class Planner {
     const replaced = new Set<Manifest>(this.selectReplaced(plan.services).map(({ workload }) => workload));
     const isKept = (one: Manifest): boolean => liveOf(one).some((live) => isClaim(live) || isCurrent(live, one));
     const changed = manifests.filter((one) => replaced.has(one) || !isKept(one));
-    const workloads = changed.filter(isWorkload);
-    const pods = await Promise.all(workloads.map((workload) => dryRunPods(objects, workload)));
-    if (changed.length === 0 || quotas.length === 0) return;
-    // A Job may have ended before the next service starts, so each Job only has to fit by itself.
-    const ofJobs = pods.filter((_, index) => workloads[index]?.kind === 'Job');
-    const lasting = [...changed, ...pods.filter((some) => !ofJobs.includes(some)).flat()];
-    const ending = [...changed.flatMap(liveOf), ...findGone(plan).filter(isWorkload)];
-    const running = await objects.list(resources.pods);
-    const endingPods = ending.filter(isWorkload).flatMap((workload) => selectPods(workload, running));
-    const freed = [...ending, ...endingPods.map((pod) => ({ ...pod, kind: 'Pod' }))];
-    for (const quota of quotas)
-      for (const added of [lasting, ...ofJobs]) checkQuota(quota, added, freed, objects.clock.now());
+    const findEnding = () => [...changed.flatMap(liveOf), ...findGone(plan).filter(isWorkload)];
+    await checkAdmission(objects, quotas, changed, findEnding);
   }
 }

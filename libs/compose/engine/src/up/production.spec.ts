@@ -7,7 +7,11 @@ import { withRevisions } from '../state/revisions';
 const file = (keys: object) => ({ services: { db: { image: 'db', restart: 'always', ...keys } } });
 const withPassword = (password: string) => file({ environment: { PASSWORD: password } });
 const templateOf = ({ api }: Shop) => api.get(resources.deployments, 'shop/db')!.spec!.template;
-const passwordsOf = ({ api }: Shop) => api.list(resources.secrets).map(({ data }) => atob(data!['PASSWORD']!));
+const passwordsOf = ({ api }: Shop) =>
+  api
+    .list(resources.secrets)
+    .flatMap(({ data }) => data!['PASSWORD'] ?? [])
+    .map(atob);
 
 let shop: Shop;
 beforeEach(() => {
@@ -42,7 +46,7 @@ it('keeps only the Secrets of recent pods and of revisions, and none after down'
   for (let count = 1; count <= 20; count++) await shop.up(withPassword(String(count)));
   expect(passwordsOf(shop).sort()).toEqual(['19', '20', 'first']);
   await shop.down(file({}));
-  expect(passwordsOf(shop)).toEqual([]);
+  expect(shop.api.list(resources.secrets)).toEqual([]);
 });
 
 it('fails with the reason why a load balancer has no address', async () => {

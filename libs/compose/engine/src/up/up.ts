@@ -1,6 +1,7 @@
 import { type Deployment, type Ingress, resources, type Service } from '#api';
 import { objectId, type Plan, type Project, type Warn } from '#compose';
 import { pollUntil, UserError } from '#machinery';
+import { declaredDependencies } from '../control/lifecycle';
 import {
   formatServices,
   isDeclared,
@@ -30,6 +31,7 @@ import { VolumeCopier } from './copy-volumes';
 import { findImageVolumes, type ImageVolumes } from './image-volumes';
 import { Planner } from './planner';
 import { saltOf } from './private-values';
+import { withRelease } from './record-release';
 import { isRecreated, type UpRequest, withFlags } from './up-flags';
 
 const ADDRESS_WAIT = { timeoutMs: 5000, intervalMs: 200 };
@@ -42,14 +44,22 @@ export interface UpSummary {
 }
 
 /** Creates and updates the objects of a project, removes those that are gone, and waits for the services. */
-export async function up(session: Session, project: Project, request: UpRequest): Promise<UpSummary> {
+export function up(session: Session, project: Project, request: UpRequest): Promise<UpSummary> {
+  const change = () => converge(session, project, request);
+  if (session.cluster.local !== undefined) return change();
+  const command = ['up', ...request.named].join(' ');
+  const dependencies = declaredDependencies(project);
+  return withRelease(session, { command, dependencies, isForced: request.forceRecreate }, change);
+}
+
+async function converge(session: Session, project: Project, request: UpRequest): Promise<UpSummary> {
   const { plan, observer, removeUnused } = await startProject(session, project, request);
   await removeUnused();
   await checkLoadBalancers(session, plan, observer);
   const replicas = await listReplicas(session);
   observer.endWaiting();
   const ingresses = plan.objects.filter(({ kind }) => kind === 'Ingress') as Ingress[];
-  const domains = ingresses.flatMap(({ spec }) => spec?.rules?.[0]?.host ?? []);
+  const domains = ingresses.flatMap(({ spec }) => spec?.tls?.[0]?.hosts ?? []);
   return { project: project.name, namespace: session.objects.namespace, replicas, domains };
 }
 

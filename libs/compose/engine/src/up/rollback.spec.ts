@@ -1,0 +1,141 @@
+import { resources } from '#api';
+import { forbidden } from '#machinery';
+import { restart } from '../control/lifecycle';
+import { Shop } from '../engine.fixture';
+import { createRelease, deleteReleases, listReleases, readRelease } from '../state/releases';
+import { rollback, type RollbackOptions } from './rollback';
+
+const server = (image: string, keys = {}) => ({ image, restart: 'always', ...keys });
+const version = (number: number, others = {}) => ({
+  services: {
+    db: server('db:1'),
+    web: server(`web:${number}`, { environment: { KEY: `sesame${number}` } }),
+    ...others,
+  },
+});
+const broken = (attempt = 0) => version(1, { web: server('missing', { command: [String(attempt)] }) });
+
+let shop: Shop;
+beforeEach(() => {
+  shop = new Shop();
+});
+const back = (options: Partial<RollbackOptions> = {}) => rollback(shop.session(), { waitTimeout: 60, ...options });
+const releases = () => listReleases(shop.session().objects);
+const history = async () => (await releases()).map(({ number, status, command }) => `${number} ${status} ${command}`);
+const spec = (name: string) => shop.api.get(resources.deployments, `shop/${name}`)!.spec!;
+const container = (name: string) => spec(name).template.spec!.containers[0]!;
+
+it('records each up that changes something, without values that viewers could read', async () => {
+  for (const number of [1, 1, 2, 2]) await shop.up(version(number));
+  expect(await releases()).toMatchObject([{ number: 1 }, { number: 2, author: 'ann', images: 'db: db:1\nweb: web:2' }]);
+  expect(JSON.stringify(shop.api.list(resources.configMaps))).not.toMatch(/sesame|c2VzYW1l/);
+});
+
+it('records nothing on the local cluster', async () => {
+  shop.useLocalImages([]);
+  await shop.up(version(1));
+  await expect(back()).rejects.toThrow('has no release to return to');
+  expect(await history()).toEqual([]);
+});
+
+it('restores images and variables, replaces only what differs, and lets up continue from there', async () => {
+  for (const number of [1, 2, 3, 4]) await shop.up(version(number));
+  expect(await shop.replacedBy(() => back({ release: 1, dryRun: true }))).toEqual([]);
+  expect(shop.lines).toContain('  web is replaced with web:1, and is unavailable meanwhile');
+  expect(await shop.replacedBy(() => back({ release: 1 }))).toEqual(['web']);
+  const secret = container('web').env![0]!.valueFrom!.secretKeyRef!.name;
+  expect(shop.api.get(resources.secrets, `shop/${secret}`)?.data).toEqual({ KEY: btoa('sesame1') });
+  expect(await shop.replacedBy(() => back({ release: 1 }))).toEqual([]);
+  expect(await shop.replacedBy(() => shop.up(version(1)))).toEqual([]);
+  expect(await shop.replacedBy(() => shop.up(version(4)))).toEqual(['web']);
+  expect((await history()).slice(4)).toEqual(['5 deployed rollback 1', '6 deployed up']);
+});
+
+it('restores the replicas without replacing any', async () => {
+  for (const scale of [2, 3]) await shop.up(version(1, { web: server('web:1', { scale }) }));
+  expect(await shop.replacedBy(back)).toEqual([]);
+  expect(spec('web').replicas).toBe(2);
+});
+
+it('brings back removed services, removes added ones, and needs but never changes their claims', async () => {
+  await shop.up(version(1, { old: server('old:1') }));
+  await shop.up({ ...version(1, { added: server('added:1', { volumes: ['data:/data'] }) }), volumes: { data: {} } });
+  const claims = shop.api.list(resources.persistentVolumeClaims);
+  await back();
+  expect(await shop.list('Deployment')).toEqual(['deployment/db', 'deployment/old', 'deployment/web']);
+  expect(shop.api.list(resources.persistentVolumeClaims)).toEqual(claims);
+  shop.api.remove(resources.persistentVolumeClaims, 'shop/data');
+  await expect(back()).rejects.toThrow('release 2 needs what has been deleted: persistentvolumeclaim/data');
+});
+
+it('records the whole project after an up of one service, as failed while another is broken', async () => {
+  await shop.up(version(1));
+  await shop.up(version(2), { named: ['web'] });
+  await expect(shop.up(broken())).rejects.toThrow('ErrImagePull');
+  await shop.up(version(2, { db: server('db:2') }), { named: ['db'] });
+  await back();
+  expect([container('db').image, container('web').image]).toEqual(['db:1', 'web:2']);
+  expect((await history()).slice(2)).toEqual(['3 failed up', '4 failed up db', '5 deployed rollback 2']);
+});
+
+it('returns to the newest release after an up that was interrupted', async () => {
+  for (const number of [1, 2, 3]) await shop.up(version(number));
+  await deleteReleases(shop.session().objects, (await releases()).slice(2));
+  await back();
+  expect(container('web').image).toBe('web:2');
+});
+
+it('returns to what ran before the first recorded up', async () => {
+  await shop.up(version(1));
+  await deleteReleases(shop.session().objects, await releases());
+  await shop.up(version(2));
+  await back();
+  expect(container('web').image).toBe('web:1');
+});
+
+it('keeps ten releases and the last two that were deployed, and none after down', async () => {
+  for (const number of [1, 2, 3]) await shop.up(version(number));
+  for (let attempt = 0; attempt < 11; attempt++) await expect(shop.up(broken(attempt))).rejects.toThrow('ErrImagePull');
+  expect((await releases()).map(({ number }) => number)).toEqual([2, 3, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14]);
+  await expect(back({ release: 1 })).rejects.toThrow('has no release 1');
+  await shop.down(version(1));
+  expect([...shop.api.list(resources.secrets), ...shop.api.list(resources.configMaps)]).toEqual([]);
+});
+
+it('keeps fewer releases under a small quota', async () => {
+  const quota = { metadata: { namespace: 'shop', name: 'small' }, spec: { hard: { 'count/secrets': '30' } } };
+  await shop.api.client.create(resources.resourceQuotas, quota);
+  for (const number of [1, 2, 3, 4]) await shop.up(version(number));
+  expect(await releases()).toHaveLength(3);
+});
+
+it('deploys with a warning if the cluster refuses the release', async () => {
+  const { create } = shop.api.client;
+  jest.spyOn(shop.api.client, 'create').mockImplementation(async (resource, object, options) => {
+    if (resource.kind === 'Secret') throw forbidden({ group: '', resource: 'secrets' }, '', 'exceeded quota');
+    return create(resource, object, options);
+  });
+  await shop.up({ services: { db: server('db:1') } });
+  expect(shop.lines.at(-1)).toMatch(/cannot record the release.*exceeded quota/);
+  expect(await history()).toEqual([]);
+});
+
+it('refuses a release that was restored from another namespace, or has lost its Secret', async () => {
+  await shop.up(version(1));
+  const { objects } = shop.session();
+  const [first] = await releases();
+  const content = await readRelease(objects, first!);
+  for (const { metadata } of content.manifests) metadata.namespace = 'original';
+  await createRelease(objects, { ...first!, number: 2 }, content);
+  await expect(back({ release: 2 })).rejects.toThrow('was made in the namespace original');
+  shop.api.remove(resources.secrets, 'shop/shop.release-1');
+  await expect(back({ release: 1 })).rejects.toThrow('is missing or damaged');
+});
+
+it('restarts replicas by a rollout, which is no change for up', async () => {
+  const content = version(1, { web: server('web:1', { scale: 2 }) });
+  await shop.up(content);
+  expect(await shop.replacedBy(() => restart(shop.session(), ['web'], { deps: true }))).toEqual(['web']);
+  expect(await shop.replacedBy(() => shop.up(content))).toEqual([]);
+  expect(await history()).toEqual(['1 deployed up']);
+});

@@ -1,0 +1,216 @@
+import { type Deployment } from '#api';
+import { type Manifest, objectId } from '#compose';
+import { imageNamesOf, objectNameOf, readPins, shortId, uploadedImages } from '#images/pins';
+import { ignoring, jsonEquals, UserError } from '#machinery';
+import { hostPortsOf } from '#pods';
+import { teamNames } from '#teams';
+import { recordedDependencies } from '../control/lifecycle';
+import { inStopOrder, namesByKind, servicesIn, uses } from '../control/removal';
+import { describePods, hasData, type Snapshot, takeSnapshot } from '../control/snapshot';
+import { ServiceStarter } from '../control/start-services';
+import { canRoll, isStopped, keepOldestPods, startWorkload } from '../control/workload-control';
+import { recordNodePaths } from '../state/node-paths';
+import { Observer } from '../state/observer';
+import { isClaim, isWorkload, type LiveObject, serviceOf, shownName, writtenDigest } from '../state/project-objects';
+import { listReleases, readRelease, type Release, type ReleaseContent } from '../state/releases';
+import { renewPods } from '../state/revisions';
+import { type LiveWorkload } from '../state/service-state';
+import { type Session } from '../state/session';
+import { describeLimits } from '../state/target';
+import { checkAdmission } from './admission';
+import { formatImages, withRelease } from './record-release';
+
+export interface RollbackOptions {
+  /** Default: the last deployed release before what runs now. */
+  readonly release?: number;
+  readonly dryRun?: boolean;
+  /** False: Jobs stay as they are. */
+  readonly jobs?: boolean;
+  /** Seconds. */
+  readonly waitTimeout: number;
+}
+
+/** Reports its plan, and returns the whole project to a release, as a new release. Needs no file, writes no claim, and can be repeated. */
+export async function rollback(session: Session, options: RollbackOptions): Promise<void> {
+  const { objects, reporter } = session;
+  const [releases, now] = await Promise.all([listReleases(objects), takeSnapshot(objects)]);
+  const earlier = releases.at(-1)?.digest === now.digest ? releases.slice(0, -1) : releases;
+  const release =
+    options.release === undefined
+      ? earlier.findLast(({ status }) => status === 'deployed')
+      : releases.find(({ number }) => number === options.release);
+  if (release === undefined)
+    throw new UserError(
+      `${objects.project} has no release ${options.release ?? 'to return to'} in the namespace ${objects.namespace}; see nestor compose releases`,
+    );
+  const { manifests, dependencies } = await readRelease(objects, release);
+  const isMeant = ({ kind }: Manifest): boolean => options.jobs !== false || kind !== 'Job';
+  const content = { dependencies, manifests: manifests.filter(isMeant) };
+  const plan = new RollbackPlan(session, content, { ...now, manifests: now.manifests.filter(isMeant) });
+  await plan.check(release);
+  reporter.say(reporter.escape(`Rollback of ${objects.project} to release ${release.number} of ${release.time}:`));
+  for (const line of plan.describe()) reporter.say(`  ${reporter.escape(line)}`);
+  reporter.say('Volumes keep their data, so migrations of a database are not undone.');
+  if (options.dryRun === true) return;
+  const observer = new Observer(session, options.waitTimeout * 1000);
+  await withRelease(session, { command: `rollback ${release.number}`, dependencies }, () => plan.apply(observer));
+}
+
+class RollbackPlan {
+  /** Without port forwarders. */
+  private readonly services: readonly Manifest[];
+  /** The services that get new pods. */
+  private readonly replaced: readonly Manifest[];
+  private readonly changed: readonly Manifest[];
+  private readonly gone: readonly LiveObject[];
+  /** The workloads of `gone` that hold ports or volumes. The others serve until their successors run. */
+  private readonly goneFirst: readonly LiveObject[];
+
+  constructor(
+    private readonly session: Session,
+    private readonly content: ReleaseContent,
+    private readonly now: Snapshot,
+  ) {
+    const { manifests } = content;
+    const differs = (one: Manifest, read: (object: LiveObject) => unknown): boolean => {
+      const current = findSame(now.manifests, one);
+      return current === undefined || !jsonEquals(read(current), read(one));
+    };
+    this.services = manifests.filter((one) => isWorkload(one) && servicesIn(one).length > 0);
+    const outdated = this.services.filter((one) => differs(one, describePods));
+    const followsOutdated = (one: Manifest): boolean =>
+      this.dependenciesOf(one).some(({ name, restart }) => restart && outdated.map(serviceOf).includes(name));
+    this.replaced = this.services.filter((one) => outdated.includes(one) || followsOutdated(one));
+    this.changed = manifests.filter((one) => this.replaced.includes(one) || differs(one, describeSettings));
+    // Rollout histories may need Secrets and ConfigMaps, so the next `up` removes those.
+    this.gone = now.owned.filter((one) => !hasData(one) && findSame(now.manifests, one) && !findSame(manifests, one));
+    const claims = now.owned.filter((claim) => isClaim(claim) && this.replaced.some((one) => uses(one, claim)));
+    this.goneFirst = this.gone.filter(isWorkload).filter((one: LiveWorkload) => {
+      const { template = {} } = one.spec ?? {};
+      return template.spec?.hostNetwork || hostPortsOf(template).length > 0 || claims.some((claim) => uses(one, claim));
+    });
+  }
+
+  /** Rejects with what would fail halfway, and changes nothing. */
+  async check({ number, status }: Release): Promise<void> {
+    const { objects, reporter } = this.session;
+    const refuse = (reason: string) =>
+      new UserError(`release ${number} ${reporter.escape(reason)}; choose another release, or use nestor compose up`);
+    for (const { metadata } of this.content.manifests) {
+      // A copy of a namespace must not take the domains and ports of the original.
+      if (metadata.namespace !== objects.namespace) throw refuse(`was made in the namespace ${metadata.namespace}`);
+      // Members can edit a release, which an administrator then applies.
+      if (metadata.labels?.[teamNames.policyLabel] !== undefined) throw refuse("would change a team's isolation");
+    }
+    const missing = new Set((await Promise.all(this.replaced.map((one) => this.findMissing(one)))).flat());
+    if (missing.size > 0) throw refuse(`needs what has been deleted: ${[...missing].join(', ')}`);
+    for (const manifest of this.changed) await objects.check(manifest);
+    const ending = [...this.now.owned.filter((one) => findSame(this.changed, one)), ...this.goneFirst];
+    await checkAdmission(objects, (await describeLimits(objects)).quotas, this.changed, () => ending);
+    if (status === 'failed') reporter.warn(undefined, `release ${number} failed when it was made`);
+  }
+
+  describe(): string[] {
+    const others = this.changed.filter((one) => !this.services.includes(one));
+    return [
+      ...this.services.map((one) => `${serviceOf(one)} ${this.describeService(one)}`),
+      ...others.map((one) => `${shownName(one)} is restored`),
+      ...this.gone.map((one) => `${shownName(one)} is removed`),
+    ];
+  }
+
+  async apply(observer: Observer): Promise<void> {
+    const { objects, reporter } = this.session;
+    const remove = async (gone: readonly LiveObject[]): Promise<void> => {
+      await objects.remove(gone);
+      for (const object of gone) observer.say(`Removed ${shownName(object)}`);
+    };
+    await recordNodePaths(this.session, this.now.owned);
+    await remove(this.goneFirst);
+    // A domain may return to another service, which must run first.
+    const routes = this.changed.filter(({ kind }) => kind === 'Ingress');
+    for (const one of this.changed) if (!isWorkload(one) && !routes.includes(one)) await objects.write(one);
+    for (const one of this.content.manifests)
+      if (isWorkload(one) && !this.services.includes(one)) await this.start(one);
+    const startable = this.services
+      .filter((one) => one.kind !== 'Job' || this.changed.includes(one))
+      .map((workload) => ({
+        name: serviceOf(workload) ?? '',
+        workload,
+        dependencies: this.dependenciesOf(workload),
+        start: () => this.start(workload),
+      }));
+    await new ServiceStarter(startable, objects, observer, { warn: reporter.warn, goal: 'healthy' }).run();
+    for (const route of routes) await objects.write(route);
+    const rest = this.gone.filter((one) => !this.goneFirst.includes(one));
+    await remove(rest.filter(({ kind }) => kind === 'Ingress'));
+    for (const group of inStopOrder(rest.filter(isWorkload))) await remove(group);
+    await remove(rest.filter((one) => one.kind !== 'Ingress' && !isWorkload(one)));
+    observer.endWaiting();
+  }
+
+  private async start(workload: Manifest) {
+    const { objects } = this.session;
+    const live: LiveWorkload | undefined = findSame(this.now.owned, workload);
+    if (live && !this.changed.includes(workload)) return (await startWorkload(objects, live)) ? 'started' : 'unchanged';
+    const next: Manifest & Deployment = structuredClone(workload);
+    const metadata = next.spec?.template.metadata ?? {};
+    if (live && isStopped(live)) await objects.remove([live]);
+    if (live && live.kind !== 'Job' && !this.replaced.includes(workload)) {
+      await keepOldestPods(objects, live, next.spec?.replicas ?? 1);
+      metadata.annotations = live.spec?.template.metadata?.annotations;
+    } else metadata.annotations = { ...metadata.annotations, ...renewPods(workload) };
+    return objects.write(next);
+  }
+
+  private describeService(workload: Manifest & LiveWorkload): string {
+    const live = findSame(this.now.owned, workload);
+    const isJob = workload.kind === 'Job';
+    if (!this.changed.includes(workload)) return live && isStopped(live) && !isJob ? 'starts' : 'is unchanged';
+    const { template } = workload.spec ?? {};
+    const isPulled = template?.spec?.containers.some(({ imagePullPolicy }) => imagePullPolicy === 'Always');
+    const mayBeNewer = isPulled && imageNamesOf(template?.spec).some((image) => !readPins(template).has(image));
+    const images = `${formatImages(workload)}${mayBeNewer ? ' as its registry has it now' : ''}`;
+    if (isJob) return `runs again with ${images}`;
+    if (live === undefined || isStopped(live)) return `starts with ${images}`;
+    if (!this.replaced.includes(workload)) return 'gets its former replicas and update settings';
+    return `is replaced with ${images}, and ${canRoll(workload) ? 'keeps serving' : 'is unavailable'} meanwhile`;
+  }
+
+  private dependenciesOf(workload: Manifest) {
+    const { dependencies } = this.content;
+    const findOwner = (name: string) => serviceOf(this.services.find((one) => servicesIn(one).includes(name)) ?? {});
+    return servicesIn(workload)
+      .flatMap((name) => dependencies[name] ?? recordedDependencies(workload))
+      .map((one) => ({ ...one, name: findOwner(one.name) ?? one.name }))
+      .filter(({ name }) => name !== serviceOf(workload));
+  }
+
+  /** The claims, external files and versions of uploaded images that a workload would wait for in vain. */
+  private async findMissing({ spec }: LiveWorkload): Promise<string[]> {
+    const { objects } = this.session;
+    const missing: string[] = [];
+    for (const [kind, name] of (spec?.template.spec?.volumes ?? [])
+      .map(namesByKind)
+      .flatMap((one) => Object.entries(one))) {
+      const source = { kind, metadata: { name } };
+      if (name && !findSame(this.content.manifests, source) && !(await objects.find(kind, name)))
+        missing.push(shownName(source));
+    }
+    for (const [image, id] of readPins(spec?.template)) {
+      const key = { namespace: objects.namespace, name: objectNameOf(image) };
+      const uploaded = await ignoring(objects.client.get(uploadedImages, key), 'NotFound');
+      if (!uploaded?.spec.versions.some((version) => version.id === id)) missing.push(`${image} (${shortId(id)})`);
+    }
+    return missing;
+  }
+}
+
+function findSame<T extends LiveObject>(objects: readonly T[], wanted: LiveObject): T | undefined {
+  return objects.find((one) => objectId(one) === objectId(wanted));
+}
+
+/** Everything except the pods. The digest stands for the labels and annotations. */
+function describeSettings(object: LiveWorkload): unknown {
+  return { ...object, metadata: writtenDigest(object), spec: { ...object.spec, template: null } };
+}
