@@ -25,6 +25,32 @@ it('ignores x-nestor on the local cluster', () => {
   expect(convert(withData)).toEqual(convert(withData.replaceAll('x-nestor', 'x-other')));
 });
 
+it('passes the limits to the ingress', () => {
+  const file = web('x-nestor: { domain: a.example, port: 80, max_body_size: 1k, timeout: 2m }');
+  expect(convert(file, anyCluster).objects.find(({ kind }) => kind === 'Ingress')?.metadata.annotations).toMatchObject({
+    'nginx.ingress.kubernetes.io/proxy-body-size': '1024',
+    'nginx.ingress.kubernetes.io/proxy-read-timeout': '120',
+  });
+});
+
+it.each([
+  ['redirect_from: b.example', 'b.example is in both domain and redirect_from'],
+  ['redirect_from: api.example', 'also has the domain api.example'],
+  ['redirect_from: www', 'a domain in lower case'],
+  ['max_body_size: 1t', 'at most 512g'],
+  ['timeout: 0s', 'from 1s to 24h'],
+])('refuses %s', (key, message) => {
+  const file = `services:
+    web: { image: web, x-nestor: { port: 80, domain: [a.example, b.example], ${key} } }
+    api: { image: web, x-nestor: { port: 80, domain: api.example } }`;
+  expect(() => convert(file, anyCluster)).toThrow(message);
+});
+
+it('warns about keys without a domain', () => {
+  const { warnings } = convert(web('x-nestor: { domain: [], redirect_from: a.example }'), anyCluster);
+  expect(warnings.join()).toContain('no effect without a domain');
+});
+
 it('asks for the port if the file does not show it', () => {
   expect(() => convert(web('x-nestor: { domain: a.example }'), anyCluster)).toThrow('add the key port');
 });

@@ -9,24 +9,52 @@ import { isCopiedFile } from './project-directories';
 
 /** How long a replaced pod keeps serving, until every server has stopped sending it requests. */
 const DRAIN_SECONDS = 5;
+/** Docker has no such limits. The ingress's own, 1 MiB and 60 s, would refuse photos and end quiet WebSockets. */
+const DEFAULT_BODY_BYTES = 100 * 2 ** 20;
+const DEFAULT_TIMEOUT_MS = 3_600_000;
+/** The ingress would ignore a much larger value. */
+const MAX_BODY_BYTES = 512 * 2 ** 30;
+const MAX_TIMEOUT_MS = 24 * 3_600_000;
 
 /** Gives each service with a domain its port and its update order. The cluster of `nestor up` ignores domains. */
 export function withDomainDefaults(context: ProjectContext): ProjectContext {
   const { project, target } = context;
   const services = { ...project.services };
-  for (const name of project.selected.filter((one) => services[one]?.['x-nestor']?.domain))
+  for (const name of project.selected.filter((one) => services[one]?.['x-nestor']))
     services[name] = isProduction(target)
       ? behindIngress(new ServiceContext(context, name))
       : { ...services[name], 'x-nestor': undefined };
   return { ...context, project: { ...project, services } };
 }
 
+function listHosts(service: Service | undefined): string[] {
+  const { domain = [], redirect_from: redirected = [] } = service?.['x-nestor'] ?? {};
+  return [...domain, ...redirected];
+}
+
+function checkDomainKeys(context: ServiceContext): void {
+  const { service, project, name } = context;
+  const { max_body_size: bodyBytes = 0, timeout = DEFAULT_TIMEOUT_MS } = service['x-nestor'] ?? {};
+  if (service.network_mode) throw context.error('x-nestor', 'a service with network_mode cannot have a domain');
+  if (bodyBytes > MAX_BODY_BYTES)
+    throw context.error('x-nestor', 'max_body_size must be at most 512g, or 0 for no limit');
+  if (timeout < 1000 || timeout > MAX_TIMEOUT_MS) throw context.error('x-nestor', 'timeout must be from 1s to 24h');
+  const hosts = listHosts(service);
+  for (const [index, host] of hosts.entries()) {
+    if (hosts.indexOf(host) < index) throw context.error('x-nestor', `${host} is in both domain and redirect_from`);
+    const rival = project.selected.find((one) => one !== name && listHosts(project.services[one]).includes(host));
+    if (rival !== undefined) throw context.error('x-nestor', `${rival} also has the domain ${host}`);
+  }
+}
+
 function behindIngress(context: ServiceContext): Service {
   const { service, project, name } = context;
-  const { ports = [], deploy, 'x-nestor': { domain, port: given } = {} } = service;
-  if (service.network_mode) throw context.error('x-nestor', 'a service with network_mode cannot have a domain');
-  const rival = project.selected.find((one) => one !== name && project.services[one]?.['x-nestor']?.domain === domain);
-  if (rival !== undefined) throw context.error('x-nestor', `${rival} also has the domain ${domain}`);
+  const { ports = [], deploy, 'x-nestor': { domain: [domain] = [], port: given } = {} } = service;
+  if (domain === undefined) {
+    context.warn('x-nestor', 'it has no effect without a domain');
+    return { ...service, 'x-nestor': undefined };
+  }
+  checkDomainKeys(context);
   const known = new Set([
     ...ports.map(({ target }) => target),
     ...exposedPortsOf(context).map((one) => one.containerPort),
@@ -47,7 +75,7 @@ function behindIngress(context: ServiceContext): Service {
     );
   return {
     ...service,
-    'x-nestor': { domain, port },
+    'x-nestor': { ...service['x-nestor'], port },
     // Otherwise the service would also be public without TLS.
     ports: ports.filter(({ target }) => target !== port),
     deploy: { ...deploy, update_config: { order: hasData ? 'stop-first' : 'start-first', ...deploy?.update_config } },
@@ -77,8 +105,14 @@ export function withHandover(context: ServiceContext, container: Container): Con
 }
 
 export function domainObjectsOf(context: ServiceContext): Manifest[] {
-  const { domain: host, port = 0 } = context.service['x-nestor'] ?? {};
-  if (host === undefined) return [];
+  const {
+    domain: domains,
+    redirect_from: redirected = [],
+    port = 0,
+    max_body_size: bodyBytes = DEFAULT_BODY_BYTES,
+    timeout = DEFAULT_TIMEOUT_MS,
+  } = context.service['x-nestor'] ?? {};
+  if (domains === undefined) return [];
   const { selector, objectName } = context;
   const metadata = context.metadata(`${objectName}-domain`);
   const service: Manifest & KubernetesService = {
@@ -88,19 +122,28 @@ export function domainObjectsOf(context: ServiceContext): Manifest[] {
     spec: { selector, ports: [{ name: 'domain', port }] },
   };
   const backend = { service: { name: metadata.name, port: { name: 'domain' } } };
-  const ingress: Manifest & Ingress = {
+  const limits = {
+    'nginx.ingress.kubernetes.io/proxy-body-size': String(bodyBytes),
+    'nginx.ingress.kubernetes.io/proxy-read-timeout': String(Math.ceil(timeout / 1000)),
+  };
+  const ingress = (name: string, hosts: string[], annotations = {}): Manifest & Ingress => ({
     apiVersion: 'networking.k8s.io/v1',
     kind: 'Ingress',
-    metadata,
+    metadata: { ...metadata, name, annotations: { ...limits, ...annotations } },
     spec: {
-      tls: [{ hosts: [host], secretName: `${objectName}-tls` }],
-      rules: [{ host, http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }],
+      tls: [{ hosts, secretName: `${objectName}-tls` }],
+      rules: hosts.map((host) => ({ host, http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } })),
     },
-  };
+  });
+  // `from-to-www-redirect` would claim a www host for each of the domains.
+  const redirect = ingress(`${objectName}-redirect`, redirected, {
+    'nginx.ingress.kubernetes.io/permanent-redirect': `https://${domains[0]}$request_uri`,
+    'nginx.ingress.kubernetes.io/permanent-redirect-code': '308',
+  });
   const opening = policy(metadata, {
     podSelector: { matchLabels: selector },
     policyTypes: ['Ingress'],
     ingress: [{ ports: [{ port }] }],
   });
-  return [service, opening, ingress];
+  return [service, opening, ingress(metadata.name, domains), ...(redirected.length > 0 ? [redirect] : [])];
 }

@@ -19,6 +19,7 @@ import {
   orList,
   orShort,
   refined,
+  replaced,
   scalar,
   type Shape,
   text,
@@ -205,6 +206,8 @@ const watchRule = mapping(
 );
 
 const domain = matching('a domain in lower case, such as shop.example.com', /^[a-z0-9-]+(\.[a-z0-9-]+)+$/);
+/** A file for staging must not inherit the domains of production. */
+const domains = replaced(oneOrList(list<string>(domain, (name) => name)));
 
 export const serviceShape = mapping({
   // What runs
@@ -270,7 +273,13 @@ export const serviceShape = mapping({
   stop_signal: warning("the container gets its image's stop signal"),
 
   // Network
-  'x-nestor': mapping({ domain, port: count }),
+  'x-nestor': mapping({
+    domain: domains,
+    redirect_from: domains,
+    port: count,
+    max_body_size: bytes,
+    timeout: duration,
+  }),
   container_name: text,
   hostname: text,
   links: names,
