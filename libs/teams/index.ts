@@ -1,2 +1,10 @@
 /** The labels and domains of teams. See README.md. */
-export { domainsOf, isTeamPolicy, TeamDomains, teamNames, teamOf } from './src/teams';
+export {
+  dashboardDomainNames,
+  dashboardDomainOf,
+  domainsOf,
+  isTeamPolicy,
+  TeamDomains,
+  teamNames,
+  teamOf,
+} from './src/teams';

@@ -6,6 +6,7 @@ import { type ClosableObjectClient, createKubeconfigClient, loadKubeconfig } fro
 import { ClusterUsers } from '#cluster';
 import { Cluster } from 'nestor/testing';
 import { addTeam, listTeams, removeTeam, setTeam } from '../../apps/nestor/src/team/team';
+import { reserveDomain } from '../../apps/server/src/dashboard/domain-objects';
 import { eventually } from '../tools/eventually';
 
 const directory = mkdtempSync(join(tmpdir(), 'nestor-teams-'));
@@ -125,6 +126,30 @@ describe('domains', () => {
     await expect(admin.create(resources.ingresses, project)).rejects.toThrow('plain/first');
     await admin.create(resources.ingresses, ingress('default', 'shared.test'));
     expect(warnings).toEqual([expect.stringContaining('plain/first')]);
+  });
+
+  it('refuses a further taken domain for a Compose project that already shares one', async () => {
+    const labels = { 'compose.nestor.dev/project': 'app' };
+    const project = await admin.create(resources.ingresses, ingress('default', 'one.test', { labels }));
+    const tls = [{ hosts: ['one.test', 'two.test'] }];
+    await outsider.create(resources.ingresses, ingress('plain', 'one.test', {}, { tls }));
+    const key = { namespace: 'default', name: project.metadata?.name ?? '' };
+    await expect(admin.patch(resources.ingresses, key, 'merge', { spec: { tls } })).rejects.toThrow(
+      'serves the domain two.test',
+    );
+  });
+
+  it("reserves the dashboard's domain, even within a team's domain, until it is released", async () => {
+    const route = (namespace: string, host: string) => admin.create(resources.ingresses, ingress(namespace, host));
+    await reserveDomain(admin, 'admin.shop.example.com');
+    await route('kube-system', 'admin.shop.example.com');
+    await expect(route('shop', 'admin.shop.example.com')).rejects.toThrow('belongs to the dashboard');
+    await reserveDomain(admin, 'admin.test');
+    await expect(route('plain', 'admin.test')).rejects.toThrow('belongs to the dashboard');
+    await expect(addTeam('late', { ...options, domain: ['admin.test'] })).rejects.toThrow('belongs to the dashboard');
+    await reserveDomain(admin, null);
+    await route('plain', 'admin.test');
+    await expect(reserveDomain(admin, 'admin.test')).rejects.toThrow('serves admin.test; delete it first');
   });
 });
 

@@ -22,6 +22,8 @@ export interface DashboardConfig {
   readonly sessionSecret: string;
   /** `https://localhost:8443`. Absent: the page is at the host name that the browser asks for. */
   readonly publicUrl?: string;
+  /** The listener for the ingress. `pem` has its key, its certificate and the CA of its clients. */
+  readonly ingress?: { readonly host: string; readonly port: number; readonly pem: string };
   readonly clusterName: string;
   /** URLs of gateways. */
   readonly apiServers: readonly string[];
@@ -58,8 +60,12 @@ export function dashboardConfig(values: Values, dependencies: ComponentDependenc
   if ((SERVING_CERT_FILE === undefined) !== (SERVING_KEY_FILE === undefined)) {
     throw new SettingsError(['SERVING_CERT_FILE and SERVING_KEY_FILE must be given together.']);
   }
+  const { PROXY_LISTEN_ADDRESS: proxyAddress, PROXY_KEY_FILE: pem = '' } = values;
+  if (!proxyAddress !== !pem)
+    throw new SettingsError(['PROXY_LISTEN_ADDRESS and PROXY_KEY_FILE must be given together.']);
   return {
     ...LISTEN_ADDRESS,
+    ingress: proxyAddress && { ...proxyAddress, pem },
     publishPort: dependencies.publishPort,
     keyPair:
       SERVING_CERT_FILE === undefined || SERVING_KEY_FILE === undefined

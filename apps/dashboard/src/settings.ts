@@ -13,6 +13,18 @@ export const settings = {
     absent: 'the address that the browser uses',
     help: 'URL of the page, if a proxy in front of it changes the host name',
   },
+  PROXY_LISTEN_ADDRESS: {
+    kind: 'address',
+    optional: true,
+    isWiring: true,
+    help: 'second HTTPS address, for the ingress',
+  },
+  PROXY_KEY_FILE: {
+    kind: 'file',
+    optional: true,
+    isWiring: true,
+    help: 'key, certificate and client CA of PROXY_LISTEN_ADDRESS',
+  },
   CLUSTER_NAME: { kind: 'string', default: 'nestor', help: 'name of the cluster on the page' },
   ...oidcSettings,
   OIDC_CLIENT_SECRET_FILE: {

@@ -17,6 +17,8 @@ export interface DashboardState {
   readonly isReady: boolean;
   /** If it is set, the dashboard accepts browsers only at this URL. */
   readonly publicUrl?: string;
+  /** The URL of `dashboardDomain`, once it has a certificate. Tunnels work too. */
+  readonly domainUrl?: string;
 }
 
 const path = '/nestor/v1/dashboard';

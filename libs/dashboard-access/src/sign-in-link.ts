@@ -1,13 +1,12 @@
-import { rootCertificates } from 'node:tls';
 import { type ClusterAccess } from '#client';
-import { type HttpRequestError, sendRequest } from '#http';
+import { type HttpRequestError, sendRequest, systemCas } from '#http';
 import { UserError } from '#machinery';
 import { kubeconfig as kubeconfigText } from '#pki';
 
 const RESPONSE_MS = 15_000;
 
 /**
- * Exchanges the credentials for a link that signs in once. The dashboard's certificate must be of the cluster's authority, or a public one.
+ * Exchanges the credentials for a link that signs in once. The dashboard's certificate must be of the cluster's authority, or one that this machine trusts.
  * @throws UserError
  */
 export async function requestSignInLink(server: string, access: ClusterAccess): Promise<string> {
@@ -21,7 +20,7 @@ export async function requestSignInLink(server: string, access: ClusterAccess): 
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ kubeconfig }),
-    ca: [...rootCertificates, ...(access.ca === undefined ? [] : [access.ca])],
+    ca: [...(await systemCas(process.env)), ...(access.ca === undefined ? [] : [access.ca])],
     timeoutMs: RESPONSE_MS,
   }).catch((error: HttpRequestError) => {
     const reason = error.code === 'ETIMEDOUT' ? 'no response' : error.reason;

@@ -16,6 +16,14 @@ export const teamNames = {
   object: 'nestor-team',
 } as const;
 
+/** The annotation reserves one host for this namespace, even within a team's domain. A route of others there would get session cookies. */
+export const dashboardDomainNames = { namespace: 'kube-system', annotation: 'nestor.dev/dashboard-domain' } as const;
+
+export function dashboardDomainOf(namespace: AnyObject | undefined): string | undefined {
+  const { name, annotations } = namespace?.metadata ?? {};
+  return name === dashboardDomainNames.namespace ? annotations?.[dashboardDomainNames.annotation] : undefined;
+}
+
 export function teamOf(namespace: AnyObject | undefined): string | undefined {
   const labels = namespace?.metadata?.labels;
   return labels?.[teamNames.isolatedLabel] === 'true' ? labels[teamNames.teamLabel] : undefined;
@@ -35,9 +43,11 @@ export function isTeamPolicy(policy: AnyObject | undefined): boolean {
 export class TeamDomains {
   /** Teams by domain. */
   readonly owners: ReadonlyMap<string, string | undefined>;
+  readonly dashboard: string | undefined;
   private readonly teams: ReadonlyMap<string | undefined, string | undefined>;
 
   constructor(namespaces: readonly AnyObject[]) {
+    this.dashboard = namespaces.map(dashboardDomainOf).find(Boolean);
     this.teams = new Map(namespaces.map((one) => [one.metadata?.name, teamOf(one)]));
     this.owners = new Map(namespaces.flatMap((one) => domainsOf(one).map((domain) => [domain, teamOf(one)] as const)));
   }
@@ -55,8 +65,9 @@ export class TeamDomains {
     return domains.map((domain) => this.owners.get(domain)).find(Boolean);
   }
 
-  /** Whether the host belongs to a team that the namespace is not part of. */
+  /** Whether the host belongs to the dashboard, or to a team that the namespace is not part of. */
   isForeign(namespace: string | undefined, host: string): boolean {
+    if (host === this.dashboard) return namespace !== dashboardDomainNames.namespace;
     const owner = this.ownerOf(host);
     return owner !== undefined && owner !== this.teams.get(namespace);
   }

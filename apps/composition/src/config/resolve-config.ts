@@ -41,6 +41,7 @@ const serverFlags: Readonly<Record<string, string>> = {
   acmeEmail: '--acme-email',
   clusterCidr: '--cluster-cidr',
   serviceCidr: '--service-cidr',
+  dashboardDomain: '--dashboard-domain',
   firewall: '--firewall',
   overlay: '--overlay',
   publicAddresses: '--public-addresses',

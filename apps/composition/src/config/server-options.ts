@@ -13,6 +13,11 @@ export const serverOptions = {
     optional: true,
     help: 'nestor server: the public address of each server that has a private one, such as `10.0.0.11=203.0.113.11`',
   },
+  dashboardDomain: {
+    kind: 'string',
+    optional: true,
+    help: 'nestor server: the domain at which the ingress serves the dashboard; needs `acmeEmail`',
+  },
   acmeEmail: {
     kind: 'string',
     optional: true,

@@ -1,6 +1,8 @@
-import { Controller, Delete, Get, HttpCode, Param, Post } from '@nestjs/common';
+import { Controller, Delete, Get, HttpCode, Param, Post, Req } from '@nestjs/common';
+import { type FastifyRequest } from 'fastify';
 import { badRequest, isObject } from '#machinery';
 import { JsonBody } from '../json-body';
+import { isFromIngress } from '../sessions/client-address';
 import { type Session } from '../sessions/session';
 import { CurrentSession } from '../sessions/session.guard';
 import { type PodPort } from './pod-connection';
@@ -16,7 +18,12 @@ export class PortForwardsController {
   }
 
   @Post()
-  start(@CurrentSession() session: Session, @JsonBody() body: unknown): Promise<PortForward> {
+  start(
+    @CurrentSession() session: Session,
+    @JsonBody() body: unknown,
+    @Req() { raw }: FastifyRequest,
+  ): Promise<PortForward> {
+    if (isFromIngress(raw)) throw badRequest("the dashboard's domain serves one port: use kubectl port-forward");
     return this.forwards.start(session, podPortOf(body));
   }
 

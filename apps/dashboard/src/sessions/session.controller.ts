@@ -6,6 +6,7 @@ import { ApiServers } from '../cluster/api-servers';
 import { type SessionUser } from '../cluster/credentials';
 import { type DashboardConfig } from '../config';
 import { JsonBody } from '../json-body';
+import { clientAddress } from './client-address';
 import { SessionCookie } from './cookie';
 import { type Session } from './session';
 import { SessionStreams } from './session-streams';
@@ -49,10 +50,10 @@ export class SessionController {
   @Public()
   async create(
     @JsonBody() body: unknown,
-    @Req() { ip }: FastifyRequest,
+    @Req() { raw }: FastifyRequest,
     @Res({ passthrough: true }) reply: FastifyReply,
   ): Promise<SessionResponse> {
-    const { secret, session } = await this.signIns.signIn(body, ip);
+    const { secret, session } = await this.signIns.signIn(body, clientAddress(raw));
     void reply.header('set-cookie', this.cookie.with(secret));
     return this.describe(session);
   }
@@ -60,8 +61,8 @@ export class SessionController {
   /** For `nestor dashboard`: a code for the link `/login#code=…`. */
   @Post('links')
   @Public()
-  async createLink(@JsonBody() body: unknown, @Req() { ip }: FastifyRequest): Promise<{ readonly code: string }> {
-    return { code: await this.signIns.createLink(body, ip) };
+  async createLink(@JsonBody() body: unknown, @Req() { raw }: FastifyRequest): Promise<{ readonly code: string }> {
+    return { code: await this.signIns.createLink(body, clientAddress(raw)) };
   }
 
   @Delete()

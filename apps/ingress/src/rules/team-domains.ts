@@ -7,13 +7,14 @@ import { type RoutingTable, type VirtualHost } from '../table/routing-table';
  * backend would still get the hosts that the team does not serve at the moment.
  */
 export function reserveTeamDomains(table: RoutingTable, domains: TeamDomains): RoutingTable {
-  if (domains.owners.size === 0) return table;
+  if (domains.owners.size === 0 && domains.dashboard === undefined) return table;
   const enclosing = (domain: string): string =>
     domain.startsWith('*.') ? domain.slice(2) : domain.replace(/^[^.]+/, '*');
   const reserved = [...domains.owners]
     // Within another domain of the same team, the team's own wildcards may apply.
     .filter(([domain, team]) => domains.ownerOf(enclosing(domain)) !== team)
-    .flatMap(([domain]) => (domain.startsWith('*') ? domain : [domain, `*.${domain}`]));
+    .flatMap(([domain]) => (domain.startsWith('*') ? domain : [domain, `*.${domain}`]))
+    .concat(domains.dashboard ?? []);
   const restrict = (hosts: readonly VirtualHost[]): VirtualHost[] => {
     const served = new Set(
       hosts.flatMap(({ name, matchesSubdomains }) => (matchesSubdomains || !name.startsWith('*') ? name : [])),

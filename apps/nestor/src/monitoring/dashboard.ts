@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { type ClusterAccess } from '#client';
 import { type AdministratorOptions, ask, dataDirectory, readCredentials } from '#cluster';
 import { requestSignInLink, startLocalDashboard, startRemoteDashboard, withTunnel } from '#dashboard-access';
+import { errorMessage } from '#machinery';
 import { withInterruption } from '#terminal';
 
 export interface DashboardOptions extends AdministratorOptions {
@@ -26,9 +27,14 @@ export async function openDashboard(options: DashboardOptions): Promise<void> {
   const isRemote = options.isRemote ?? (options.kubeconfig !== undefined && !(await ask(directory.socket, 'report')));
   if (!isRemote) return signIn(await startLocalDashboard(directory), await readCredentials(options), options);
   const access = await readCredentials(options);
-  const { server, publicUrl } = await startRemoteDashboard(access);
+  const { server, publicUrl, domainUrl } = await startRemoteDashboard(access);
   if (publicUrl !== undefined) return signIn(publicUrl, access, options);
   const onProblem = (problem: string): void => console.error(`nestor: ${problem}`);
+  try {
+    if (domainUrl !== undefined) return await signIn(domainUrl, access, options);
+  } catch (error) {
+    onProblem(`${errorMessage(error)}; forwarding a port instead`);
+  }
   await withTunnel(access, server, onProblem, async (url) => {
     await signIn(url, access, options);
     console.error(`Forwarding ${url} to the dashboard on ${server}. Press Ctrl+C to stop.`);

@@ -53,6 +53,7 @@ export function addServerCommands(root: Command): void {
     )
     .option('--logs', 'collect the logs of all containers')
     .option('--dashboard', 'start the dashboard, too')
+    .option('--dashboard-domain <domain>', 'serve the dashboard at this domain; needs --ingress and --acme-email')
     .option('--log-level <level>', 'trace, debug, info, warn (default), error or silent')
     .addHelpText('after', '\nIf --data-dir has a stopped cluster of nestor up, that cluster becomes the first server.')
     .action(lazyCommand(async () => (await lifecycle()).init));

@@ -6,6 +6,7 @@ import { LocalServer } from '../machine/local-server';
 import { askServer, NoResponseError } from '../machine/supervisor-client';
 import { LogServiceHost } from '../processes/log-service-host';
 import { OptionalServices } from '../processes/optional-services';
+import { DashboardDomain } from './dashboard-domain';
 
 /** Shorter than the timeout of `askServer`. */
 const WAIT_MS = 5_000;
@@ -18,6 +19,7 @@ export class DashboardController {
     private readonly local: LocalServer,
     private readonly services: OptionalServices,
     private readonly logsHost: LogServiceHost,
+    private readonly domain: DashboardDomain,
   ) {}
 
   /** Prefers the server of the log service, whose database has the history. While that server is down, this one stands in. */
@@ -44,6 +46,6 @@ export class DashboardController {
         throw new UserError(`the dashboard does not start on ${self.name}: ${report.error}`);
       return report?.url;
     });
-    return { server: self.address, isReady: url !== undefined, publicUrl };
+    return { server: self.address, isReady: url !== undefined, publicUrl, domainUrl: await this.domain.findUrl() };
   }
 }

@@ -21,6 +21,7 @@ export function clusterPorts(apiPort: number): Map<number, string> {
     [serverPorts.nodeAgent, 'the node agent'],
     [serverPorts.metricsApi, 'the metrics API'],
     [serverPorts.logsApi, 'the log API'],
+    [serverPorts.dashboard, "the dashboard's domain"],
   ]);
 }
 

@@ -8,6 +8,7 @@ import { asError, ignoring, systemClock } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type ClusterConfig, DatabaseOnDemand } from '../../../composition';
 import { LocalServer, LOGGER, type StatusSection } from '../machine/local-server';
+import { createDashboardKey } from './dashboard-key';
 import { logsApiKey, LogsElsewhereError, LogServiceHost } from './log-service-host';
 import { ProcessGroup } from './process-group';
 
@@ -58,6 +59,14 @@ export class OptionalServices {
       () => isCurrent() && this.states.set(name, 'ready'),
       (error: unknown) => isCurrent() && this.states.set(name, asError(error)),
     );
+  }
+
+  /** Returns false, and does nothing, while the dashboard starts. */
+  async endDashboard(): Promise<boolean> {
+    if (this.states.get('dashboard') === 'starting') return false;
+    await this.processes.end('dashboard');
+    this.states.delete('dashboard');
+    return true;
   }
 
   /** Stops the database and its services, and starts them again for the new place. Calls must not overlap. */
@@ -126,6 +135,8 @@ export class OptionalServices {
       });
     }
     if (name === 'dashboard' && !(await this.hasLogService())) this.request('logs');
+    if (name === 'dashboard' && config.options.dashboardDomain && !this.processes.names().includes(name))
+      await createDashboardKey(directory);
     if (name === 'logs' && !config.options.logs) await writeFile(directory.logsMarker, '');
     if (!isCurrent()) return;
     this.processes.startUnlessRemoved(name);

@@ -21,6 +21,7 @@ import { electionDefaults } from '../../../composition';
 import { type LocalServer } from '../machine/local-server';
 import { addressForClients, publicAddressOf } from '../machine/own-address';
 import { reservedPorts } from '../machine/port-checks';
+import { dashboardKeyFile } from './dashboard-key';
 import { type ProcessCommand } from './supervised-process';
 
 type Variables = Readonly<Record<string, string>>;
@@ -108,13 +109,14 @@ function sharedVariables(server: LocalServer, servers: readonly ServerAddress[])
 function acmeVariables({ options }: LocalServer['config']): Variables {
   const { acmeEmail, acmeDirectory, acmeCaFile, acmeDomains, acmeSelfCheck, publicAddresses, tlsSan = [] } = options;
   if (acmeEmail === undefined) return {};
+  const ownDomains = acmeDomains?.length && options.dashboardDomain ? [`kube-system=${options.dashboardDomain}`] : [];
   return {
     ACME_EMAIL: acmeEmail,
     ACME_SELF_CHECK: String(acmeSelfCheck),
     ACME_OWN_HOSTS: (publicAddresses?.map((pair) => pair.replace(/.*=/, '')) ?? tlsSan).join(),
     ...(acmeDirectory && { ACME_DIRECTORY: acmeDirectory }),
     ...(acmeCaFile && { ACME_CA_FILE: acmeCaFile }),
-    ...(acmeDomains && { ACME_DOMAINS: acmeDomains.join(',') }),
+    ...(acmeDomains && { ACME_DOMAINS: [...acmeDomains, ...ownDomains].join(',') }),
   };
 }
 
@@ -179,6 +181,10 @@ function wiringOf(
     },
     dashboard: {
       LISTEN_ADDRESS: '127.0.0.1:8443',
+      ...(config.options.dashboardDomain && {
+        PROXY_LISTEN_ADDRESS: `${address}:${serverPorts.dashboard}`,
+        PROXY_KEY_FILE: dashboardKeyFile(directory),
+      }),
       CLUSTER_NAME: config.options.tlsSan?.[0] ?? config.options.virtualAddress ?? address,
     },
   };

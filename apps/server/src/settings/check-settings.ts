@@ -38,6 +38,7 @@ export async function checkServerSettings(config: ClusterConfig, source: string)
   timesOf(config, source, Date.now(), 'storeBackupSchedule');
   await readKey(backupKeyFile);
   await checkAcme(config);
+  checkDashboardDomain(config);
   for (const text of config.options.firewallOpen ?? []) parsePorts(text, 'firewallOpen');
   for (const file of [alertUrlFile, heartbeatUrlFile]) if (file !== undefined) await readUrlFile(file);
   for (const pair of publicAddresses) {
@@ -55,6 +56,17 @@ export async function checkServerSettings(config: ClusterConfig, source: string)
     if (isIP(name) === 0 && isDns1123Subdomain(name.toLowerCase().replace(/^\*\./, '').replaceAll('_', '-')).length > 0)
       throw new UserError(`tlsSan in ${source} has ${name}, which is neither a DNS name nor an IP address`);
   }
+}
+
+function checkDashboardDomain(config: ClusterConfig): void {
+  const { dashboardDomain: domain, acmeEmail } = config.options;
+  const key = 'dashboardDomain (--dashboard-domain)';
+  if (domain === undefined) return;
+  if (isDns1123Subdomain(domain).length > 0 || !domain.includes('.') || isIP(domain) !== 0)
+    throw new UserError(`${key} must be a domain in lower case, such as admin.example.com, not "${domain}"`);
+  if (acmeEmail === undefined) throw new UserError(`${key} needs ingress (--ingress) and acmeEmail (--acme-email)`);
+  if (config.environmentOf('dashboard')['PUBLIC_URL'] !== undefined)
+    throw new UserError(`${key} replaces components.dashboard.PUBLIC_URL; unset one of them`);
 }
 
 async function checkAcme({ options }: ClusterConfig): Promise<void> {

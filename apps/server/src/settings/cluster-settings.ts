@@ -39,10 +39,11 @@ export class ClusterSettings {
     const local = await readLocalServer(this.dataDir);
     const given = parseAssignments(assignments);
     checkSupportedKeys(given);
-    // ACME needs the ingress, which may be on already. Other saved values must not keep a change from correcting them.
-    const ingress = [...local.config.values].filter(([path]) => path === 'ingress');
-    await checkServerSettings(new ClusterConfig(new Map([...ingress, ...given.values])), source);
     const paths = assignments.map(([path]) => path);
+    // Some settings need these two, which may be set already. Other saved values must not keep a change from correcting them.
+    const needed = paths.includes('dashboardDomain') ? ['ingress', 'acmeEmail'] : ['ingress'];
+    const saved = [...local.config.values].filter(([path]) => needed.includes(path));
+    await checkServerSettings(new ClusterConfig(new Map([...saved, ...given.values])), source);
     const texts = Object.fromEntries(paths.map((path) => [path, given.values.get(path)?.text ?? null]));
     const cluster = configuredCluster(local, { texts, files: readNamedFiles(given.values) });
     if (given.options.virtualAddress !== local.config.options.virtualAddress) {

@@ -10,10 +10,12 @@ import { SettingsError } from '#process';
 import { volumePools } from '#volumes/replicated';
 import { checkConfig, ClusterConfig, keys, readConfigFile, readNamedFiles, type Values } from '../../../composition';
 import { locationOptionsOf, withLocation } from '../backup/open-location';
+import { reserveDomain } from '../dashboard/domain-objects';
 import { LocalServer, readLocalServer, type StatusSection } from '../machine/local-server';
 import { HostCheck, listServerUses } from '../machine/host-check';
 import { checkOverlay } from '../machine/overlay-checks';
 import { checkIngressPorts } from '../machine/port-checks';
+import { hasExternalDatabase } from '../processes/optional-services';
 import { checkVirtualAddress } from '../virtual-address/address-checks';
 import { checkPool, hasPool, removePool } from '../volumes/pool/pool-files';
 import { checkServerSettings } from './check-settings';
@@ -87,6 +89,7 @@ export class SettingsService {
       await checkIngressPorts(this.local.config, config);
       if ('replicatedVolumes' in change.texts) await checkPool(directory, config.options.replicatedVolumes);
       if ('virtualAddress' in change.texts) checkVirtualAddress(config, self);
+      if (change.texts['dashboardDomain']) await this.checkNewDomain(config, change.texts['dashboardDomain']);
       if (Object.keys(change.texts).some((path) => path.startsWith('backup')))
         await withLocation(locationOptionsOf({ directory, config }), () => Promise.resolve());
     } catch (error) {
@@ -119,6 +122,16 @@ export class SettingsService {
       ignoring(client.delete(volumePools, { namespace: '', name: self.name }), 'NotFound'),
     );
     await removePool(directory);
+  }
+
+  private async checkNewDomain(config: ClusterConfig, domain: string): Promise<void> {
+    try {
+      await asAdministrator({ dataDir: this.local.directory.root }, (client) => reserveDomain(client, domain, true));
+      if (!hasExternalDatabase(config, 'dashboard'))
+        await (await import('#postgres')).findPrograms(undefined, undefined);
+    } catch (cause) {
+      throw new UserError(`the dashboard cannot run at ${domain}: ${errorMessage(cause)}`, { cause });
+    }
   }
 
   private async write(texts: Texts): Promise<void> {

@@ -4,6 +4,7 @@ import { AlertsService } from '../alerts/alerts.service';
 import { Operation } from '../api/operation';
 import { BackupService } from '../backup/backup.service';
 import { StoreBackupService } from '../backup/store-backup.service';
+import { DashboardDomain } from '../dashboard/dashboard-domain';
 import { FirewallService } from '../firewall/firewall.service';
 import { KeysService } from '../keys/keys.service';
 import { LocalServer, type StatusSection } from '../machine/local-server';
@@ -28,6 +29,7 @@ export class StatusController {
     private readonly settings: SettingsService,
     private readonly alerts: AlertsService,
     private readonly firewall: FirewallService,
+    private readonly dashboard: DashboardDomain,
   ) {}
 
   @Operation('status')
@@ -43,6 +45,7 @@ export class StatusController {
       settings,
       alerts,
       firewall: this.firewall,
+      dashboard: this.dashboard,
       images: { status: () => this.imageStatus() },
     };
     return serverStatus(this.local, this.supervisor.status(), sources);

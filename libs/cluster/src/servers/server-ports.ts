@@ -9,6 +9,7 @@ export const serverPorts = {
   nodeAgent: 10_250,
   metricsApi: 10_260,
   logsApi: 10_261,
+  dashboard: 10_262,
 } as const;
 
 /** The processes of a server in the order of their start, with the port of their health checks on 127.0.0.1. */

@@ -64,7 +64,10 @@ export async function checkForSettings(
   if (!existsSync(directory.serverFile)) await check.attempt(() => withServerPorts(config, () => Promise.resolve()));
   if (!existsSync(directory.clusterFile) && uses.includes('WireGuard'))
     await check.attempt(() => checkUdpPort(wireGuard.port));
-  if ((['logs', 'dashboard'] as const).some((name) => config.options[name] && !hasExternalDatabase(config, name))) {
+  const enabled = (['logs', 'dashboard'] as const).filter(
+    (name) => config.options[name] || config.options.dashboardDomain,
+  );
+  if (enabled.some((name) => !hasExternalDatabase(config, name))) {
     const { findPrograms } = await import('#postgres');
     await findPrograms(undefined, undefined).catch(({ message }: Error) =>
       check.add({ problem: message, package: 'postgresql', isWarning: true }),

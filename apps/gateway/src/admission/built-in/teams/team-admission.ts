@@ -1,6 +1,6 @@
 import { type Ingress, type Namespace } from '#api';
 import { isDns1123Subdomain, jsonEquals, keyOf } from '#machinery';
-import { domainsOf, isTeamPolicy, TeamDomains, teamNames, teamOf } from '#teams';
+import { dashboardDomainOf, domainsOf, isTeamPolicy, TeamDomains, teamNames, teamOf } from '#teams';
 import { type Authorizer, resourceAttributes } from '../../../auth/authz/attributes';
 import { type AdmissionPlugin, type AdmissionRequest, type LookUp, refusal } from '../../admission';
 import { describeViolations, podTemplates } from '../pod-security/pod-security';
@@ -51,7 +51,7 @@ export class TeamAdmission implements AdmissionPlugin {
   private violations(kind: string, object: AnyObject, namespace: AnyObject): string[] {
     if (routeKinds.includes(kind)) {
       // Without the team's other namespaces, so that the preview for this one shows the effect of a removed domain.
-      const others = this.otherNamespaces(namespace).filter((one) => teamOf(one) !== teamOf(namespace));
+      const others = this.otherNamespaces(namespace).filter((one) => !teamOf(one) || teamOf(one) !== teamOf(namespace));
       return hostViolations(object, new TeamDomains([...others, namespace]));
     }
     if (teamOf(namespace) === undefined) return [];
@@ -64,15 +64,17 @@ export class TeamAdmission implements AdmissionPlugin {
     const classOf = (one: AnyObject): string | undefined => (one as Ingress).spec?.ingressClassName;
     const hosts = new Set(claimedHosts(ingress).filter((host) => host !== '*'));
     const known = new Set(request.old && claimedHosts(request.old));
+    let warning: string | undefined;
     for (const other of this.list(ingresses)) {
       if (other.metadata?.namespace === request.namespace || classOf(other) !== classOf(ingress)) continue;
-      const host = claimedHosts(other).find((one) => hosts.has(one));
-      if (host === undefined) continue;
-      const cause = `the Ingress ${keyOf(other)} of another namespace serves the domain ${host}`;
-      if (!known.has(host) && ingress.metadata?.labels?.['compose.nestor.dev/project'] !== undefined)
-        throw refusal(request, `${cause}; choose another domain, or have that Ingress deleted`);
-      return request.warn(`${cause} too; for each path, the older rule applies`);
+      for (const host of claimedHosts(other).filter((one) => hosts.has(one))) {
+        const cause = `the Ingress ${keyOf(other)} of another namespace serves the domain ${host}`;
+        if (!known.has(host) && ingress.metadata?.labels?.['compose.nestor.dev/project'] !== undefined)
+          throw refusal(request, `${cause}; choose another domain, or have that Ingress deleted`);
+        warning ??= `${cause} too; for each path, the older rule applies`;
+      }
     }
+    if (warning !== undefined) request.warn(warning);
   }
 
   private async protectLimits(request: AdmissionRequest): Promise<void> {
@@ -96,6 +98,8 @@ export class TeamAdmission implements AdmissionPlugin {
     const { object, old } = request;
     const team = teamOf(object) ?? teamOf(old);
     const settingsOf = (one?: AnyObject) => [one?.metadata?.labels ?? {}, domainsOf(one)];
+    if (object && dashboardDomainOf(object) !== dashboardDomainOf(old))
+      refuseFor(request, this.domainConflicts(object));
     if (team === undefined || object === undefined) return;
     if (!jsonEquals(settingsOf(object), settingsOf(old))) {
       this.requireAdministrator(request, team);
@@ -112,15 +116,19 @@ export class TeamAdmission implements AdmissionPlugin {
       if (isDns1123Subdomain(domain.replace(/^\*\./, '')).length > 0)
         return `"${domain}" is not a domain; use a name such as shop.example.com`;
       const owner = before.owners.get(domain);
+      if (owner === undefined && domain === before.dashboard) return `${domain} belongs to the dashboard`;
       if (owner === undefined || owner === teamOf(namespace)) return [];
       return `${domain} belongs to the team ${owner}; release it with: nestor team set ${owner} --remove-domain '${domain}'`;
     });
     for (const route of routeKinds.flatMap((kind) => this.list(kind))) {
       const home = route.metadata?.namespace;
       const host = claimedHosts(route).find((one) => after.isForeign(home, one) && !before.isForeign(home, one));
-      if (host === undefined) continue;
+      // The dashboard's own Ingress changes after the reservation.
+      if (host === undefined || host === before.dashboard) continue;
       conflicts.push(
-        `the ${route.kind} ${keyOf(route)} would lose the host ${host} to the team ${after.ownerOf(host)}; change or delete it first, or make its namespace a part of that team`,
+        host === after.dashboard
+          ? `the ${route.kind} ${keyOf(route)} serves ${host}; delete it first, or choose another domain for the dashboard`
+          : `the ${route.kind} ${keyOf(route)} would lose the host ${host} to the team ${after.ownerOf(host)}; change or delete it first, or make its namespace a part of that team`,
       );
     }
     return conflicts;

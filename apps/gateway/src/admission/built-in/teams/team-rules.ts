@@ -37,6 +37,10 @@ export function claimedHosts(object: AnyObject): string[] {
 export function hostViolations(route: AnyObject, domains: TeamDomains): string[] {
   const team = domains.teamOfNamespace(route.metadata?.namespace);
   return [...new Set(claimedHosts(route))].flatMap((host) => {
+    if (host === domains.dashboard)
+      return domains.isForeign(route.metadata?.namespace, host)
+        ? `the host ${host} belongs to the dashboard; choose another host`
+        : [];
     const owner = domains.ownerOf(host);
     if (owner === team) return [];
     if (owner !== undefined) return `the host ${host} belongs to the team ${owner}; choose another host`;
