@@ -1,6 +1,7 @@
 import { Module } from '@nestjs/common';
 import { CausesModule } from './causes/causes.module';
 import { ClusterModule } from './cluster/cluster.module';
+import { ComposeModule } from './compose/compose.module';
 import { DatabaseModule } from './database/database.module';
 import { HistoryModule } from './history/history.module';
 import { NamespacesModule } from './namespaces/namespaces.module';
@@ -16,6 +17,7 @@ import { SessionsModule } from './sessions/sessions.module';
     ClusterModule,
     ProxyModule,
     CausesModule,
+    ComposeModule,
     HistoryModule,
     NamespacesModule,
     PortForwardsModule,

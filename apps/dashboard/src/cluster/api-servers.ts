@@ -107,6 +107,16 @@ export class ApiServers implements BeforeApplicationShutdown {
     return (response as { readonly status?: object }).status ?? {};
   }
 
+  /** The address of a server that responds, with the user's credentials, for a client of `#client`. */
+  async findServer(credentials: Credentials) {
+    await this.version(credentials);
+    const identity =
+      'token' in credentials
+        ? { token: credentials.token }
+        : { cert: credentials.certificatePem, key: credentials.keyPem };
+    return { ...identity, server: this.servers[this.current]!.origin, ca: this.config.caPem };
+  }
+
   /** `v1.36.2` */
   async version(credentials: Credentials): Promise<string> {
     const response = await this.fetch(credentials, { method: 'GET', path: '/version' });

@@ -19,6 +19,7 @@ const BackupsPage = onDemand(async () => (await import('../servers/backups-page'
 const VolumesPage = onDemand(async () => (await import('../servers/volumes-page')).VolumesPage);
 const MapPage = onDemand(async () => (await import('../map/map-page')).MapPage);
 const ProjectsPage = onDemand(async () => (await import('../compose/projects-page')).ProjectsPage);
+const ProjectPage = onDemand(async () => (await import('../compose/project-page')).ProjectPage);
 const ReleasesPage = onDemand(async () => (await import('../helm/releases-page')).ReleasesPage);
 const ReleasePage = onDemand(async () => (await import('../helm/release-page')).ReleasePage);
 const PortForwardsPage = onDemand(async () => (await import('../port-forwards/port-forwards')).PortForwardsPage);
@@ -63,6 +64,8 @@ function RoutedPage() {
       return <MapPage />;
     case 'compose':
       return <ProjectsPage />;
+    case 'project':
+      return <ProjectPage key={path} {...route} />;
     case 'releases':
       return <ReleasesPage />;
     case 'release':

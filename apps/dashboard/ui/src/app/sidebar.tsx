@@ -136,7 +136,7 @@ export function Sidebar({ isOpen }: { isOpen: boolean }) {
       <NavLink to="/history" icon="history" isCurrent={route.page === 'history'}>
         {t.history}
       </NavLink>
-      <NavLink to="/compose" icon="layers" isCurrent={route.page === 'compose'}>
+      <NavLink to="/compose" icon="layers" isCurrent={route.page === 'compose' || route.page === 'project'}>
         {t.compose}
       </NavLink>
       <NavLink to="/helm" icon="box" isCurrent={route.page === 'releases' || route.page === 'release'}>

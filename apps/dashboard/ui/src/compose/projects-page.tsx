@@ -1,9 +1,10 @@
 import { findType, useNamespace } from '../cluster';
 import { Notice, PlainTable, Section, Spinner, Status } from '../components';
 import { defineMessages, useMessages } from '../i18n';
+import { type Selection } from '../kubernetes';
 import { useCluster, useFeeds } from '../kubernetes-react';
 import { TabLink } from '../resource-list';
-import { Link, objectPath } from '../router';
+import { Link, objectPath, projectPath } from '../router';
 import { usePageTitle } from '../router/page-title';
 import { RequestError } from '../tools/common/request-error';
 import { type ComposeService, groupProjects, projectLabel } from './projects';
@@ -13,6 +14,7 @@ const messages = defineMessages({
     title: 'Compose projects',
     loading: 'Loading',
     none: 'No Compose projects',
+    details: 'Releases, domains and logs',
     service: 'Service',
     status: 'Status',
     ports: 'Published ports',
@@ -23,6 +25,7 @@ const messages = defineMessages({
     title: 'Compose 项目',
     loading: '正在加载',
     none: '没有 Compose 项目',
+    details: '发布、域名和日志',
     service: '服务',
     status: '状态',
     ports: '发布的端口',
@@ -37,32 +40,48 @@ const workloadResources = ['deployments.apps', 'daemonsets.apps', 'jobs.batch'];
 export function ProjectsPage() {
   const t = useMessages(messages);
   usePageTitle(t.title);
-  const { discovery, feeds } = useCluster();
-  const selection = { namespace: useNamespace(), labelSelector: projectLabel };
-  const types = ['pods', 'services', ...workloadResources].flatMap((resource) => findType(discovery, resource) ?? []);
-  const snapshots = useFeeds(types.map((type) => feeds.objects(type, selection)));
-  const error = snapshots.find((snapshot) => snapshot.error)?.error;
+  const { projects, error, isLoading } = useProjects({ namespace: useNamespace(), labelSelector: projectLabel });
   if (error) return <RequestError error={error} />;
-  if (snapshots.some(({ phase }) => phase === 'loading')) return <Spinner label={t.loading} isPage />;
-  const [pods = [], services = [], ...others] = snapshots.map(({ items }) => items);
-  const workloads = workloadResources.flatMap((resource, index) =>
-    (others[index] ?? []).map((object) => ({ resource, object })),
-  );
-  const projects = groupProjects(workloads, pods, services);
+  if (isLoading) return <Spinner label={t.loading} isPage />;
   return (
     <div className="object-page">
       <h1>{t.title}</h1>
       {projects.size === 0 && <Notice kind="empty" title={t.none} />}
-      {[...projects.keys()].sort().map((title) => (
-        <Section key={title} title={title}>
-          <PlainTable columns={[t.service, t.status, t.ports, t.dependencies, t.actions]}>
-            {projects.get(title)?.map((service) => (
-              <ServiceRow key={objectPath(service.workload)} {...service} />
-            ))}
-          </PlainTable>
-        </Section>
-      ))}
+      {[...projects]
+        .sort(([a], [b]) => a.localeCompare(b))
+        .map(([title, services]) => (
+          <Section key={title} title={title}>
+            <Link to={projectPath(services[0]!.project)}>{t.details}</Link>
+            <ServiceTable services={services} />
+          </Section>
+        ))}
     </div>
+  );
+}
+
+export function useProjects(selection: Selection) {
+  const { discovery, feeds } = useCluster();
+  const types = ['pods', 'services', ...workloadResources].flatMap((resource) => findType(discovery, resource) ?? []);
+  const snapshots = useFeeds(types.map((type) => feeds.objects(type, selection)));
+  const [pods = [], services = [], ...others] = snapshots.map(({ items }) => items);
+  const workloads = workloadResources.flatMap((resource, index) =>
+    (others[index] ?? []).map((object) => ({ resource, object })),
+  );
+  return {
+    projects: groupProjects(workloads, pods, services),
+    error: snapshots.find((snapshot) => snapshot.error)?.error,
+    isLoading: snapshots.some(({ phase }) => phase === 'loading'),
+  };
+}
+
+export function ServiceTable({ services }: { services: readonly ComposeService[] }) {
+  const t = useMessages(messages);
+  return (
+    <PlainTable columns={[t.service, t.status, t.ports, t.dependencies, t.actions]}>
+      {services.map((service) => (
+        <ServiceRow key={objectPath(service.workload)} {...service} />
+      ))}
+    </PlainTable>
   );
 }
 

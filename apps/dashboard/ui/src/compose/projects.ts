@@ -11,6 +11,7 @@ export interface Workload {
 
 export interface ComposeService {
   name: string;
+  project: { namespace: string; name: string };
   workload: { resource: string; namespace: string | undefined; name: string };
   state: 'Running' | 'Pending' | 'Completed' | 'Failed' | 'Stopped';
   runningPod: string | undefined;
@@ -38,6 +39,7 @@ export function groupProjects(
     const replicas = own.filter((pod) => labelOf(pod, roleLabel) === undefined);
     const service = {
       name: labels[serviceLabel] ?? name,
+      project: { namespace: namespace ?? '', name: labels[projectLabel] ?? '' },
       workload: { resource, namespace, name },
       state: computeState(replicas),
       runningPod: replicas.find(isRunning)?.metadata?.name,

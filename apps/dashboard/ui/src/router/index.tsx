@@ -1,6 +1,15 @@
 import { type AnchorHTMLAttributes, type MouseEvent, useSyncExternalStore } from 'react';
 
-export { type ObjectAddress, type ReleaseAddress, listPath, objectPath, parsePath, releasePath } from './routes';
+export {
+  type ObjectAddress,
+  type ProjectAddress,
+  type ReleaseAddress,
+  listPath,
+  objectPath,
+  parsePath,
+  projectPath,
+  releasePath,
+} from './routes';
 
 export interface Location {
   path: string;

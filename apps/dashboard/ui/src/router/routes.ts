@@ -14,9 +14,13 @@ export interface ReleaseAddress {
   tab?: string | undefined;
 }
 
+/** A Compose project. */
+export type ProjectAddress = Omit<ReleaseAddress, 'tab'>;
+
 export type Route =
   | { page: 'list'; resource: string }
   | ({ page: 'object' } & ObjectAddress)
+  | ({ page: 'project' } & ProjectAddress)
   | ({ page: 'release' } & ReleaseAddress)
   | { page: (typeof pages)[keyof typeof pages] | 'unknown' };
 
@@ -49,6 +53,10 @@ export function releasePath({ namespace, name, tab }: ReleaseAddress): string {
   return join('helm', namespace, name, ...(tab ? [tab] : []));
 }
 
+export function projectPath({ namespace, name }: ProjectAddress): string {
+  return join('compose', namespace, name);
+}
+
 export function listPath(resource: string, query: Record<string, string | undefined> = {}): string {
   const parameters = Object.entries(query).filter((entry): entry is [string, string] => !!entry[1]);
   const search = new URLSearchParams(parameters).toString();
@@ -62,6 +70,7 @@ export function parsePath(path: string): Route {
     .map(decode);
   if (segments.length === 0 && Object.hasOwn(pages, first)) return { page: pages[first as keyof typeof pages] };
   if (first === 'resources') return resourceRoute(segments);
+  if (first === 'compose') return projectRoute(segments);
   return first === 'helm' ? releaseRoute(segments) : { page: 'unknown' };
 }
 
@@ -74,6 +83,10 @@ function resourceRoute([resource, namespace, name, tab, ...rest]: string[]): Rou
 
 function releaseRoute([namespace, name, tab, ...rest]: string[]): Route {
   return namespace && name && rest.length === 0 ? { page: 'release', namespace, name, tab } : { page: 'unknown' };
+}
+
+function projectRoute([namespace, name, ...rest]: string[]): Route {
+  return namespace && name && rest.length === 0 ? { page: 'project', namespace, name } : { page: 'unknown' };
 }
 
 function decode(segment: string): string {
