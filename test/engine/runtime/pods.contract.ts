@@ -85,6 +85,11 @@ export function describePods(get: () => Pods): void {
     ({ runtime, image } = pods);
   });
 
+  test('does not start a container whose variable has a NUL byte', async () => {
+    const { id } = await pods.run(['true'], { env: [{ name: 'V', value: 'abc\0def' }] });
+    await expect(runtime.startContainer(id)).rejects.toThrow(/invalid environment variable/);
+  });
+
   test.each([
     ['does not exist', 'no-such-command', 127, /exec: "no-such-command": executable file not found/],
     ['is a directory', '/etc', 126, /exec: "\/etc": (is a directory|permission denied)/],

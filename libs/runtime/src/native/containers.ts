@@ -93,6 +93,7 @@ export class Containers {
     if (state === 'exited') throw new RuntimeError('start-failed', `container ${record.id} has already ended`);
     const { records, clock, runtime, layout, syscalls } = this.dependencies;
     try {
+      refuseNulBytes(record.config);
       await this.launch(record, attach);
     } catch (error) {
       if (!(error instanceof RuntimeError) || error.code === 'unavailable') throw error;
@@ -288,4 +289,13 @@ async function makeMissing(hostPath: string): Promise<void> {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code !== 'EEXIST') throw new RuntimeError('create-failed', message);
   }
+}
+
+/** runc refuses these, too. crun and the launcher would cut the text off at the byte. */
+function refuseNulBytes({ env, command = [], args = [], workingDir = '' }: ContainerRecord['config']): void {
+  const name = env.find(({ value }) => value.includes('\0'))?.name;
+  if (name !== undefined)
+    throw new RuntimeError('start-failed', `invalid environment variable "${name}": value contains nul byte (\\x00)`);
+  if ([...command, ...args, workingDir].some((text) => text.includes('\0')))
+    throw new RuntimeError('start-failed', 'invalid argument: command, args or workingDir contains nul byte (\\x00)');
 }
