@@ -52,21 +52,25 @@ export interface CommandResult {
 
 type Command = (args: readonly string[]) => Partial<CommandResult>;
 
+const sleepUnitsMs: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
+
 /** The commands that the simulation knows. All others run for ever. */
 const commands: Readonly<Record<string, Command>> = {
   true: () => ({ exitAfterMs: 0 }),
   false: () => ({ exitCode: 1, exitAfterMs: 0 }),
   echo: (args) => ({ output: [args.join(' ')], exitAfterMs: 0 }),
   cat: () => ({ exitAfterMs: 0 }),
-  exit: ([code]) => ({ exitCode: Number.parseInt(code ?? '0', 10) || 0, exitAfterMs: 0 }),
-  sleep: ([time]) =>
-    time === 'infinity' ? { exitAfterMs: Infinity } : { exitAfterMs: (Number.parseFloat(time ?? '0') || 0) * 1000 },
+  exit: ([code = '0']) => (code.includes('$') ? {} : { exitCode: Number.parseInt(code, 10) || 0, exitAfterMs: 0 }),
+  sleep: ([time = '0']) => {
+    const ms = time.startsWith('inf') ? Infinity : Number.parseFloat(time) * (sleepUnitsMs[time.slice(-1)] ?? 1000);
+    return Number.isNaN(ms) ? {} : { exitAfterMs: ms };
+  },
   exec: (args) => simulateCommand(args),
 };
 
 /**
  * Simulates a command. Scripts of `sh -c` are split at `;`, `&&` and newlines; unknown commands in them have no effect, and
- * redirected output is dropped.
+ * redirected output is dropped. Conditions are not evaluated, so after the first one only a final `exit 0` ends the script.
  */
 export function simulateCommand(words: readonly string[]): CommandResult {
   const [program = '', ...args] = words;
@@ -79,25 +83,37 @@ export function simulateCommand(words: readonly string[]): CommandResult {
   return { output: [], exitCode: 0, ...commands[name]?.(args) };
 }
 
+/** The statements after one of these may not run: a condition, a loop, a function, a subshell, a here-document or a trap. */
+const opensBlock = /^(if|case|for|while|until|trap)\b|(^|[\s)])[{(](\s|$)|^\(|<<|(\|\||\\)$/;
+
 function simulateScript(script: string): CommandResult {
   const output: string[] = [];
+  const statements = script.split(/[;\n]|(?=&&)/);
+  const last = statements.findLastIndex((text) => text.trim() !== '');
   let elapsed = 0;
-  for (const statement of script.split(/;|&&|\n/)) {
-    const words = statement.trim().split(/\s+/).map(unquote);
+  let isKnown = true;
+  let hasBranched = false;
+  for (const [index, text] of statements.entries()) {
+    const statement = text.replace(/^&&/, '').trim();
+    const syntax = statement.replaceAll(/"[^"]*"|'[^']*'|(^|\s)#.*/g, '');
+    // An open quote begins a text of several statements, such as the script of another shell.
+    hasBranched ||= opensBlock.test(syntax) || /["']/.test(syntax) || (text.startsWith('&&') && !isKnown);
+    const words = statement.split(/\s+/).map(unquote);
     const [name = ''] = words;
-    if (!Object.hasOwn(commands, name)) continue;
+    if (!Object.hasOwn(commands, name) || /\||\s&(\s|$)/.test(syntax)) {
+      isKnown = false;
+      continue;
+    }
     const result = simulateCommand(words);
     if (!words.includes('>') && !words.includes('>>')) output.push(...result.output);
     if (result.exitAfterMs === undefined) return { output, exitCode: 0 };
     elapsed += result.exitAfterMs;
-    if (name === 'exit' || name === 'exec' || result.exitCode !== 0) {
+    const isReached = !hasBranched || (result.exitCode === 0 && index === last);
+    if (isReached && (name === 'exit' || name === 'exec' || result.exitCode !== 0)) {
       return { output, exitCode: result.exitCode, exitAfterMs: elapsed };
     }
   }
-  const isKnown = script
-    .split(/;|&&|\n/)
-    .every((statement) => Object.hasOwn(commands, statement.trim().split(/\s+/)[0] ?? ''));
-  return isKnown ? { output, exitCode: 0, exitAfterMs: elapsed } : { output, exitCode: 0 };
+  return isKnown && !hasBranched ? { output, exitCode: 0, exitAfterMs: elapsed } : { output, exitCode: 0 };
 }
 
 function unquote(word: string): string {
