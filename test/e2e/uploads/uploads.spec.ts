@@ -1,7 +1,8 @@
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
+import { promisify } from 'node:util';
 import { type Deployment, type Pod, resources } from '#api';
 import { nameOnNode, objectNameOf, pinAnnotation, readPins, uploadedImages } from '#images/pins';
 import { BlobFolder, machinePlatform, readCopiesReport, UploadsClient } from '#images/uploads';
@@ -9,6 +10,7 @@ import { type DeepReadonly, systemClock } from '#machinery';
 import { digestOf } from '../../engine/runtime/images/made-image';
 import { StoreLab } from '../../engine/runtime/images/store-lab';
 import { eventually } from '../../tools/eventually';
+import { helmPath } from '../../tools/kubernetes-clients';
 import { describeWith } from '../../tools/requirements';
 import { GatewaysLab } from './gateways-lab';
 import { configOf, layerOf } from './layers';
@@ -181,6 +183,35 @@ describeWith(['root'], 'uploaded images', () => {
     const other = await replace({ ...template, spec: { containers: [{ name: 'main', image: 'nginx' }] } });
     expect(other.spec?.template.metadata?.annotations).toBeUndefined();
   });
+
+  it('warns that helm rollback keeps the newer upload of a name', async () => {
+    const chart = lab.path(8);
+    const deployment = {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name: 'app' },
+      spec: { selector, template },
+    };
+    mkdirSync(`${chart}/templates`, { recursive: true });
+    writeFileSync(`${chart}/Chart.yaml`, '{ apiVersion: v2, name: app, version: 0.1.0 }');
+    writeFileSync(`${chart}/templates/app.yaml`, JSON.stringify(deployment));
+    writeFileSync(`${chart}/ca`, lab.access(0).ca!);
+    const env = {
+      HOME: lab.directory,
+      HELM_KUBEAPISERVER: lab.access(0).server,
+      HELM_KUBECAFILE: `${chart}/ca`,
+      HELM_KUBETOKEN: 'admin',
+      HELM_NAMESPACE: namespace,
+    };
+    const helm = async (...args: string[]) => (await promisify(execFile)(await helmPath(), args, { env })).stderr;
+    const warning = `helm rollback does not bring back an earlier upload of ${app}`;
+    await lab.upload(namespace, [one]);
+    await helm('install', 'app', chart);
+    expect(await helm('rollback', 'app', '1')).not.toContain(warning);
+    await lab.upload(namespace, [two]);
+    expect(await helm('upgrade', 'app', chart)).not.toContain(warning);
+    expect(await helm('rollback', 'app', '1')).toContain(warning);
+  }, 120_000);
 
   it('frees a version whose retention has ended during a restart of all servers', async () => {
     const old = await lab.upload(namespace, [one]);

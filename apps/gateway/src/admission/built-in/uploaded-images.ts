@@ -11,7 +11,8 @@ import {
 } from '#images/pins';
 import { conflict, type DeepReadonly, jsonEquals } from '#machinery';
 import { type ResourceTable } from '../../core/resources/resource-table';
-import { findUploadedImages, listImageUses } from '../../extensions/uploads/image-users';
+import { type ServedResource } from '../../core/resources/served-resource';
+import { cachedObjects, findUploadedImages, listImageUses } from '../../extensions/uploads/image-users';
 import { type Reader } from '../../storage/registry/reader';
 import { type AdmissionPlugin, type AdmissionRequest, refusal } from '../admission';
 
@@ -35,6 +36,7 @@ export function uploadedImageAdmission(table: ResourceTable, reader: Reader): Ad
         const specs = found.flatMap((stored) => (stored?.object as UploadedImage | undefined)?.spec ?? []);
         return new Map(specs.map(({ image, versions }) => [image, versions[0]?.id ?? '']));
       };
+      if (operation === 'CREATE') warnOfHelmRollback(table, served, request);
       if (kindsWithHistory.has(resource.definition.kind)) return pinRollout(request, resolve);
       const isNewPod = operation === 'CREATE' && resource.definition.kind === 'Pod';
       // This spares most pods a read of the store. If the cache is behind, the node looks the image up.
@@ -79,6 +81,22 @@ async function pinRollout(request: AdmissionRequest, resolve: Resolve): Promise<
     }
   }
   if (value !== given) workload.spec = { ...workload.spec, template: annotate(template, value) };
+}
+
+/** Helm's manifests have no pins. Only its record of the release shows a rollback: the workloads may not change at all. */
+function warnOfHelmRollback(table: ResourceTable, images: ServedResource, request: AdmissionRequest): void {
+  const { owner, status, name } = request.object?.metadata?.labels ?? {};
+  if (owner !== 'helm' || status !== 'pending-rollback') return;
+  const used = [resources.deployments, resources.replicaSets, resources.statefulSets, resources.daemonSets]
+    .flatMap((kind) => cachedObjects<Deployment>(table.require(kind), request.namespace))
+    .filter(({ metadata }) => metadata?.annotations?.['meta.helm.sh/release-name'] === name)
+    .flatMap(({ spec }) => imageNamesOf(spec?.template.spec));
+  for (const { spec } of cachedObjects<UploadedImage>(images, request.namespace)) {
+    if (spec.versions.length > 1 && used.includes(spec.image))
+      request.warn(
+        `helm rollback does not bring back an earlier upload of ${spec.image}; use kubectl rollout undo --to-revision, or a new tag for each release`,
+      );
+  }
 }
 
 function formatPins(pins: Pins): string {
