@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { eventually } from '../../tools/eventually';
-import { kubectlPath } from '../../tools/kubernetes-clients';
+import { helmPath, kubectlPath } from '../../tools/kubernetes-clients';
 import { onlyInLongRun } from '../../tools/run-settings';
 
 const SLOW_MS = 300_000;
@@ -33,6 +33,24 @@ afterEach(() => eventually(() => expect(readdirSync(env.TMPDIR)).toEqual([])));
 afterAll(() => rmSync(cwd, { recursive: true }));
 
 describe('nestor test', () => {
+  it(
+    'says that pods are simulated when helm test times out',
+    async () => {
+      mkdirSync(join(cwd, 'chart/templates'), { recursive: true });
+      writeFileSync(join(cwd, 'chart/Chart.yaml'), '{ apiVersion: v2, name: a, version: 0.1.0 }');
+      const metadata = { name: 'a', annotations: { 'helm.sh/hook': 'test' } };
+      const spec = { restartPolicy: 'Never', containers: [{ name: 'a', image: 'a', command: ['wget', 'a'] }] };
+      writeFileSync(
+        join(cwd, 'chart/templates/test.yaml'),
+        JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec }),
+      );
+      const script = 'export HOME=$PWD; $0 install a chart && $0 test a --timeout 1s';
+      const { code, stderr } = await nestor('test', '--', 'sh', '-c', script, await helmPath());
+      expect([code, stderr]).toEqual([1, expect.stringContaining('The pods of nestor test are simulated')]);
+    },
+    SLOW_MS,
+  );
+
   it(
     'offers the clock, snapshots and faults, returns the exit code, and prints the causes',
     async () => {

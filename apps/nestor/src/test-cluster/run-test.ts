@@ -4,6 +4,9 @@ import { ChildExit } from '#terminal';
 import { runTestCommand, StartError, type TestClusterOptions } from '../../../test-kit/commands';
 
 const CAUSES_SHOWN = 10;
+const SIMULATION_NOTE = `
+The pods of nestor test are simulated: their programs do not run, so helm test, hooks and Jobs may never end.
+The pod annotation nestor.dev/fake-exit-after: 1s ends a pod. To run the programs, use a cluster from nestor up.`;
 
 /** `nestor test` */
 export async function runTest(
@@ -28,8 +31,9 @@ function commandLineFor({ nodes, without, filename = [] }: TestClusterOptions): 
   return [process.execPath, process.argv[1] ?? '', 'test', ...flags, '--'];
 }
 
-function printCauses(causes: readonly Cause[]): void {
+function printCauses(causes: readonly Cause[], hadPods: boolean): void {
   if (causes.length > 0)
     console.error(`\nThe command has failed. In its cluster:\n\n${formatCauses(causes.slice(0, CAUSES_SHOWN))}`);
   if (causes.length > CAUSES_SHOWN) console.error(`\n… and ${causes.length - CAUSES_SHOWN} more causes`);
+  if (hadPods) console.error(SIMULATION_NOTE);
 }

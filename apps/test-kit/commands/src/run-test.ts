@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { resources } from '#api';
 import { createKubeconfigClient, loadKubeconfig } from '#client';
 import { type Cause, diagnose } from '#diagnosis';
 import { gather } from '#diagnosis/gather';
@@ -11,8 +12,8 @@ import { type TestClusterOptions, withTestCluster } from './with-test-cluster';
 export interface TestRun extends TestClusterOptions {
   /** The command line that gives one package of `go test` a cluster of its own. Absent: all packages share a cluster. */
   readonly packageRunner?: readonly string[];
-  /** Gets what is wrong in the cluster of a command that has failed. */
-  readonly onFailure: (causes: readonly Cause[]) => void;
+  /** Gets what is wrong in the cluster of a command that has failed, and whether that cluster has had pods. */
+  readonly onFailure: (causes: readonly Cause[], hadPods: boolean) => void;
 }
 
 const FORWARDED_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
@@ -29,7 +30,7 @@ export async function runTestCommand(command: readonly string[], options: TestRu
     try {
       const env = { NESTOR_TEST_URL: await control.listen(), USE_EXISTING_CLUSTER: 'true' };
       const code = await run(command, cluster.kubeconfig, env);
-      if (code !== 0) options.onFailure(await findCauses(cluster));
+      if (code !== 0) await reportFailure(cluster, options);
       return code;
     } finally {
       control.close();
@@ -70,13 +71,15 @@ async function run(command: readonly string[], kubeconfig: string, env?: NodeJS.
   }
 }
 
-async function findCauses(cluster: Cluster): Promise<Cause[]> {
+async function reportFailure(cluster: Cluster, { onFailure }: TestRun): Promise<void> {
   // Logs can be read only over HTTPS.
   const access = await loadKubeconfig({ kubeconfig: await cluster.writeKubeconfig(), isLocal: true });
   const client = createKubeconfigClient(access, { userAgent: 'nestor-test' });
   try {
     await cluster.advance(0);
-    return diagnose(await gather(client, { now: cluster.clock.now() }));
+    // Events outlive the pod of a failed hook, which Helm may have deleted.
+    const { items } = await client.list(resources.events, { fieldSelector: 'involvedObject.kind=Pod' });
+    onFailure(diagnose(await gather(client, { now: cluster.clock.now() })), items.length > 0);
   } finally {
     await client.close();
   }
