@@ -318,3 +318,47 @@ it.each([
   };
   expect(idsOf({}, {}, pod, object('PersistentVolumeClaim', 'data', { status: { phase: 'Bound' } }))).toEqual(ids);
 });
+
+describe.each(['crashing', 'ready'] as const)('a refused login of a %s client', (state) => {
+  it.each<[string, Record<string, string>]>([
+    ['variable-unexpanded', { URL: 'postgres://a:$(PASSWORD)@db', PASSWORD: 'tea' }],
+    ['variable-unexpanded', { PASSWORD: 'tea', URL: 'postgres://a:$PASSWORD@db' }],
+    ['variable-unexpanded', { PASSWORD: 'tea', URL: 'postgres://a:$(DB_PASSWORD)@db' }],
+    ['login-refused', { PASSWORD: 'tea', URL: 'postgres://a:$(PASSWORD)@db' }],
+    ['login-refused', { PASSWORD: 'my$PASS', TITLE: '$(NAME)', NAME: 'shop' }],
+  ])('is %s with %j', (id, values) => {
+    expect(idsOf({ state, log: ['FATAL:  password authentication failed'], ...env(values) })).toEqual([id]);
+  });
+});
+
+it.each([
+  ['service-link-conflict', client],
+  ['service-link-conflict', { command: ['node', '-e', 'connect(process.env.DB_PORT)'] }],
+  ['container-crashes', env({ DB_HOST: 'db', DB_PORT: '5432' })],
+  ['container-crashes', {}],
+])('finds %s behind an invalid port with %j', (id, part) => {
+  const log = ['RangeError [ERR_SOCKET_BAD_PORT]: Port should be >= 0 and < 65536. Received type number (NaN).'];
+  expect(idsOf({ state: 'crashing', log, ...part })).toEqual([id]);
+});
+
+describe('a Service whose pods lack its target port', () => {
+  const web = { ports: [{ name: 'http', containerPort: 8888 }] };
+  const db = { ports: [{ containerPort: 5432 }] };
+  const service = (name: string, app: string, targetPort: number | string) =>
+    object('Service', name, { spec: { selector: { app }, ports: [{ port: 80, targetPort }] } });
+
+  it.each([
+    ['web', 8888, db],
+    ['web', 'http', db],
+    ['public', 8888, db],
+    ['web', 8888, { log: ['listening on port 5432'] }],
+  ])('has the wrong selector if it fits another workload: %s, %s, %j', (name, port, selected) => {
+    expect(idsOf(web, selected, service(name, 'db', port))).toEqual(['selector-of-other-workload']);
+  });
+
+  it('has the wrong port if the workload with that port has its own Service', () => {
+    expect(idsOf(web, db, service('public', 'db', 8888), service('web', 'web', 8888))).toEqual([
+      'target-port-mismatch',
+    ]);
+  });
+});

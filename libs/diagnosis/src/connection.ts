@@ -111,7 +111,7 @@ class Walk {
     }
     for (const port of ports) {
       const endpoint = ports.length === 1 ? endpointOf(this.context, service, port) : undefined;
-      const closed = endpoint && closedPortFinding(view, endpoint);
+      const closed = endpoint && closedPortFinding(this.context, endpoint);
       if (closed !== undefined) yield failed('port', closed);
       yield* this.toPort(client, servers, port);
     }

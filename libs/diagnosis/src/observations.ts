@@ -8,6 +8,7 @@ import { type ContainerName, type HttpOutcome, isSuccess, type ListeningSocket, 
 import { declaredPorts, type ServicePort, targetPortIn } from './ports';
 import { type Of, type Snapshot } from './snapshot';
 import { byAge, type Container, hasLabels, type Workload } from './workloads';
+import { wrongSelectorFinding } from './wrong-selector';
 
 interface PodContainer {
   readonly pod: Of<'Pod'>;
@@ -149,7 +150,8 @@ export function endpointOf(
 }
 
 /** Why the sockets of a pod accept no connection from its Service. Undefined if they do, or if that is unknown. */
-export function closedPortFinding(view: ClusterView, endpoint: Endpoint): Finding | undefined {
+export function closedPortFinding(context: Context, endpoint: Endpoint): Finding | undefined {
+  const { view } = context;
   const { service, workload, pod, container, port } = endpoint;
   if (!hasStarted(view, endpoint)) return undefined;
   // A service mesh redirects connections to its proxy.
@@ -167,6 +169,8 @@ export function closedPortFinding(view: ClusterView, endpoint: Endpoint): Findin
     const params = { workload: formatRef(workload.ref), port };
     return finding('service-selects-other-pods', refOf(service), params, { field: ['spec', 'selector'], evidence });
   }
+  const wrongSelector = wrongSelectorFinding(context, service);
+  if (wrongSelector !== undefined) return wrongSelector;
   const params = { port: String(port), container: container.name };
   const details = { field: ['spec', 'ports'], evidence, affected: [workload.ref], symptomOf: refOf(service) };
   return open.length === 0 || pod.spec?.hostNetwork

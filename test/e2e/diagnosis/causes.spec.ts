@@ -82,6 +82,11 @@ const broken: Partial<Record<CauseId, object[]>> = {
   'ingress-class-missing': [...web, ingress('class.example', 'web', 80, { ingressClassName: 'other' })],
   'tls-secret-missing': [...web, ingress('tls.example', 'web', 80, { tls: [{ secretName: 'tls' }] })],
   'selector-matches-nothing': [deployment('web'), service('web', { selector: { app: 'wbe' } })],
+  'selector-of-other-workload': [
+    deployment('web', { ports: [{ containerPort: 80 }] }),
+    deployment('admin', listens),
+    service('web', { selector: { app: 'admin' } }),
+  ],
   'target-port-mismatch': [deployment('web', listens), service('web')],
   'target-port-name-unknown': [
     deployment('web', listens),

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Cluster } from 'nestor/testing';
 import { helmPath, kubectlPath } from '../../tools/kubernetes-clients';
-import { deployment, job, object, service } from './manifests';
+import { binding, deployment, job, object, service } from './manifests';
 
 const root = join(__dirname, '../../..');
 
@@ -151,6 +151,25 @@ items:
     });
   }, 60_000);
 });
+
+it('accepts a guarded exit, and a label that a pod may give itself', async () => {
+  const manifests = [
+    deployment(
+      'db',
+      { command: ['sh', '-c', 'if [ ! -d /tmp ]; then\n exit 1\nfi\nexec server'] },
+      { serviceAccountName: 'db' },
+    ),
+    deployment('web'),
+    object('v1', 'ServiceAccount', 'db'),
+    object('rbac.authorization.k8s.io/v1', 'ClusterRole', 'label', {
+      rules: [{ apiGroups: [''], resources: ['pods'], verbs: ['patch'] }],
+    }),
+    binding('label', { kind: 'ServiceAccount', name: 'db' }),
+    ...['db', 'typo', 'web'].map((app) => service(app, { selector: { app, leading: 'true' } })),
+  ];
+  const { stdout } = await nestor('check -f - -o json', manifests.map((one) => JSON.stringify(one)).join('\n---\n'));
+  expect(JSON.parse(stdout).causes).toMatchObject([{ object: { name: 'typo' } }, { object: { name: 'web' } }]);
+}, 60_000);
 
 describe('nestor check in CI', () => {
   const folder = mkdtempSync(join(tmpdir(), 'nestor-check-'));

@@ -315,6 +315,10 @@ export const chinese: Catalogue = {
       summary: 'Service 的选择器 {selector} 不匹配任何 Pod，因此它没有端点。',
       nextStep: '请使其与 Pod 模板的标签一致：kubectl get pods -n {namespace} --show-labels',
     },
+    'selector-of-other-workload': {
+      summary: 'Service 选中了 {selected}，但它没有该 targetPort。此 Service 似乎是为 {intended} 准备的。',
+      nextStep: '请使选择器匹配 {intended}。仅当确实要发布 {selected} 时才修改 targetPort。',
+    },
     'target-port-name-unknown': {
       summary: 'Service 的 targetPort“{port}”不是任何容器端口的名称。',
       nextStep: '请用该名称命名容器端口，或改用端口号。',

@@ -207,7 +207,7 @@ function addressProblem(
   const endpoint = used && endpointOf(context, service, used);
   return (
     obstacleTo(context, workload, service, port) ??
-    (endpoint && closedPortFinding(view, endpoint)) ?? { ...symptom, symptomOf: refOf(service) }
+    (endpoint && closedPortFinding(context, endpoint)) ?? { ...symptom, symptomOf: refOf(service) }
   );
 }
 

@@ -10,6 +10,7 @@ import { ongoingRefusals, type Refusal } from '../refusals';
 import { wordsOf } from '../settings';
 import { type Of } from '../snapshot';
 import { byAge, type Container, isBatch } from '../workloads';
+import { wrongSelectorFinding } from '../wrong-selector';
 import { type ContainerInPod } from './container-in-pod';
 
 /** Without a probe, a pod is ready before its program listens. */
@@ -57,7 +58,7 @@ function* socketFindings(context: Context): Iterable<Finding> {
   for (const service of context.view.live('Service')) {
     const endpoints = (service.spec?.ports ?? []).flatMap((port) => endpointOf(context, service, port) ?? []);
     if (hasNoClusterIp(service) || endpoints.some(isProbed)) continue;
-    const closed = endpoints.map((endpoint) => closedPortFinding(context.view, endpoint));
+    const closed = endpoints.map((endpoint) => closedPortFinding(context, endpoint));
     const [first] = closed;
     if (first !== undefined && first.id !== 'target-port-closed' && closed.every(Boolean)) yield first;
   }
@@ -71,10 +72,10 @@ export function* listenerFindings(context: Context): Iterable<Finding> {
     const isInspected = !hasNoClusterIp(server.service) && hasStarted(context.view, server);
     if (isInspected && socketsOf(context.view, server)?.length) continue;
     const log = context.view.logOf(server.pod, server.container.name);
+    const wrongPort = otherPortFinding(context, server, log) ?? refusedPortFinding(server, log, refusals);
     const found =
       loopbackFinding(context, server, log) ??
-      otherPortFinding(context, server, log) ??
-      refusedPortFinding(server, log, refusals);
+      (wrongPort && (wrongSelectorFinding(context, server.service) ?? wrongPort));
     if (found !== undefined) yield found;
   }
 }

@@ -18,10 +18,10 @@ const ownFailures: ReadonlySet<CauseId> = new Set([
   'child-out-of-memory',
   'docker-resolver',
 ]);
+const loginFailures: ReadonlySet<CauseId> = new Set(['login-refused', 'secret-line-break', 'variable-unexpanded']);
 /** A server logs these, too, about the mistakes of its clients. */
 const clientFailures: ReadonlySet<CauseId> = new Set([
-  'login-refused',
-  'secret-line-break',
+  ...loginFailures,
   'database-missing',
   'table-missing',
   'writes-to-replica',
@@ -45,7 +45,7 @@ const unconfirmed: ReadonlySet<CauseId> = new Set([
 
 function isFailureOfClient({ view }: Context, subject: ContainerInPod, { found, line }: LoggedProblem): boolean {
   if (!clientFailures.has(found.id) || serverLine.test(line)) return false;
-  if (found.id === 'login-refused' || found.id === 'secret-line-break') return databaseLogin.test(line);
+  if (loginFailures.has(found.id)) return databaseLogin.test(line);
   return configuredAddresses(view, subject).length > 0;
 }
 

@@ -69,7 +69,7 @@ export function forwardingOf(
 
 export function backendFinding(context: Context, way: Forwarding, exchange: Exchange | undefined): Finding | undefined {
   const { endpoint, request } = way;
-  const mistake = closedPortFinding(context.view, endpoint) ?? schemeFinding(context, way, exchange);
+  const mistake = closedPortFinding(context, endpoint) ?? schemeFinding(context, way, exchange);
   if (mistake !== undefined || exchange === undefined) return mistake;
   const params = { container: endpoint.container.name, host: request?.headers['host'] ?? '' };
   if (exchange.remedy === 'host' && params.host !== 'localhost')

@@ -2,7 +2,7 @@ import { type Labels } from '#machinery';
 import { formatRef, refOf } from '../cause';
 import { type ClusterView, formatLabels, maximumHintCandidates, nameOf, namespaceOf } from '../cluster-view';
 import { type Context, type Finding, type Problem, problem, quote } from '../finding';
-import { likelyName, nearSelector } from '../near-names';
+import { likelyName, nearName, nearSelector } from '../near-names';
 import {
   configuredPorts,
   declaredPorts,
@@ -14,6 +14,8 @@ import {
 } from '../ports';
 import { type Of } from '../snapshot';
 import { hasLabels, isBatch, type Workload } from '../workloads';
+import { wrongSelectorFinding } from '../wrong-selector';
+import { isAllowed } from './rbac';
 
 /** Clouds need a few minutes for a load balancer. */
 const loadBalancerSeconds = 300;
@@ -72,7 +74,8 @@ function* serviceProblems(context: Context, service: Of<'Service'>): Iterable<Pr
   yield* mixedReleases(context.view, service, servers);
   for (const [index, port] of ports.entries()) {
     const found = portProblem(context.view, service, port, servers);
-    if (found !== undefined) yield { field: ['spec', 'ports', index, 'targetPort'], ...found };
+    if (found !== undefined)
+      yield wrongSelectorFinding(context, service) ?? { field: ['spec', 'ports', index, 'targetPort'], ...found };
   }
 }
 
@@ -118,8 +121,22 @@ function* unmatchedSelector({ view, workloads }: Context, service: Of<'Service'>
     closest && `${closest.namespace}/${formatRef(closest.ref)}: ${formatLabels(closest.labels)}`,
   );
   const suggestion = misspelled ?? nearSelector(selector, labelSets, likelyName);
+  // A simulated pod cannot label itself. A real one that has not done so leaves the Service without endpoints.
+  if (view.snapshot.isSimulated && neighbours.some((workload) => mayLabelItself(view, workload, selector))) return;
   const details = { field: ['spec', 'selector'], suggestion, evidence };
   yield problem('selector-matches-nothing', { selector: formatLabels(selector), namespace }, details);
+}
+
+/** The leaders of Vault and Patroni add a label to their own pod, which a Service selects. */
+function mayLabelItself(view: ClusterView, workload: Workload, selector: Labels): boolean {
+  const { labels } = workload;
+  const keys = Object.keys(selector);
+  const unused = Object.keys(labels).filter((key) => !keys.includes(key));
+  return (
+    keys.some((key) => key in labels) &&
+    keys.every((key) => (key in labels ? labels[key] === selector[key] : nearName(key, unused) === undefined)) &&
+    ['patch', 'update'].some((verb) => isAllowed(view, workload, verb, 'pods'))
+  );
 }
 
 function closestWorkload(workloads: readonly Workload[], selector: Labels, name: string): Workload | undefined {

@@ -11,34 +11,66 @@ export function serviceLinkProblem(line: string, subject: ContainerInPod, view: 
   const { workload, container } = subject;
   const ip = /tcp:\/\/([\d.]+):\d+/.exec(line)?.[1];
   const isAboutNumber = /\b(int|integer|number|NaN|Atoi|parse\w*)\b|NumberFormat|invalid (port|value)/i.test(line);
-  // Without the value, the Service that has the program's own name is the suspect.
   const isAboutPort = ip === undefined && /ERR_SOCKET_BAD_PORT|\bports? (must|should) be/i.test(line);
   if (!((ip !== undefined && isAboutNumber) || isAboutPort) || workload.spec.enableServiceLinks === false)
     return undefined;
-  if (isAboutPort && variablesOf(view, subject).some(({ name }) => name.endsWith('PORT'))) return undefined;
-  const service = view
-    .within('Service', workload.namespace)
-    .find((each) =>
-      isAboutPort ? nameOf(each) === workload.ref.name && !hasNoClusterIp(each) : each.spec?.clusterIP === ip,
-    );
+  const services = view.within('Service', workload.namespace).filter((each) => !hasNoClusterIp(each));
+  const service = isAboutPort
+    ? findLinkInUse(view, subject, services.map(nameOf))
+    : services.find(({ spec }) => spec?.clusterIP === ip)?.metadata?.name;
   if (service === undefined) return undefined;
-  const variable = `${nameOf(service).toUpperCase().replaceAll('-', '_')}_PORT`;
-  return problem('service-link-conflict', { container: container.name, variable, service: nameOf(service) });
+  return problem('service-link-conflict', { container: container.name, variable: linkName(service, 'PORT'), service });
+}
+
+const linkName = (service: string, suffix: string): string => `${service.toUpperCase().replaceAll('-', '_')}_${suffix}`;
+
+/** A program probably reads REDIS_PORT if its command has that name, if it is given REDIS_HOST, or if it is called `redis` itself. */
+function findLinkInUse(view: ClusterView, subject: ContainerInPod, services: readonly string[]): string | undefined {
+  const names = variablesOf(view, subject).map(({ name }) => name);
+  const words = wordsOf(subject.container).join(' ').split(/\W+/);
+  const linked = services.filter((service) => !names.includes(linkName(service, 'PORT')));
+  return (
+    linked.find((service) => words.includes(linkName(service, 'PORT')) || names.includes(linkName(service, 'HOST'))) ??
+    linked.find((service) => service === subject.workload.ref.name && !names.some((name) => name.endsWith('PORT')))
+  );
 }
 
 const refusedLogin =
   /authentication (failed|error|required)|access denied for user|WRONGPASS|NOAUTH|invalid (password|header|credentials|api key)|unauthorized|no password supplied|role "[^"]+" does not exist|no pg_hba\.conf entry|ACCESS_REFUSED/i;
 
+const credentialName = /PASS|PWD|TOKEN|AUTH|USER|SECRET|API_KEY/i;
+
 export function loginProblem(line: string, subject: ContainerInPod, view: ClusterView): Problem | undefined {
   if (!refusedLogin.test(line)) return undefined;
   const { container, field } = subject;
+  const reference = findUnexpandedCredential(view, subject);
+  if (reference !== undefined)
+    return problem('variable-unexpanded', { container: container.name, reference }, { field: [...field, 'env'] });
   const sources = (container.env ?? []).flatMap(({ name, valueFrom }) => {
     const secret = valueFrom?.secretKeyRef;
     if (secret !== undefined) return `${name} is key ${secret.key} of Secret ${secret.name}`;
-    return /PASS|TOKEN|AUTH|USER/.test(name) ? `${name} is set in the manifest` : [];
+    return credentialName.test(name) ? `${name} is set in the manifest` : [];
   });
   const details = { field: [...field, 'env'], evidence: quote('spec', ...sources.slice(0, 3)) };
   return lineBreakProblem(subject, view) ?? problem('login-refused', { container: container.name }, details);
+}
+
+/** A reference to a credential that stays as it is written. Servers do not log the password that they refuse, so only the spec shows it. */
+function findUnexpandedCredential(view: ClusterView, { workload, container }: ContainerInPod): string | undefined {
+  const { env = [], envFrom = [] } = container;
+  const variables = variablesOf(view, { workload, container });
+  for (const { name: holder, value = '' } of variables) {
+    // Values from a ConfigMap are never expanded.
+    const index = env.findLastIndex((variable) => variable.name === holder && variable.value === value);
+    const earlier =
+      index < 0 ? [] : variablesOf(view, { workload, container: { ...container, env: env.slice(0, index) } });
+    for (const [reference, bracket, name = ''] of value.matchAll(/(?<!\$)\$([({]?)(\w+)[)}]?/g)) {
+      if (!credentialName.test(name) || (bracket === '(' && earlier.some((one) => one.name === name))) continue;
+      // A name that nothing defines may be part of a password, or come from a Secret that this user cannot read.
+      if (variables.some((one) => one.name === name) || (bracket === '(' && envFrom.length === 0)) return reference;
+    }
+  }
+  return undefined;
 }
 
 /** `echo password | base64` encodes a line break, too. */

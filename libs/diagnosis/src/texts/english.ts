@@ -356,6 +356,10 @@ export const englishCauses = {
     summary: 'The selector {selector} of the Service matches no pod, so it has no endpoints.',
     nextStep: 'Make it match the labels of the pod template: kubectl get pods -n {namespace} --show-labels',
   },
+  'selector-of-other-workload': {
+    summary: 'The Service selects {selected}, which lacks its targetPort. It seems to be meant for {intended}.',
+    nextStep: 'Make the selector match {intended}. Change targetPort only if you mean to publish {selected}.',
+  },
   'target-port-name-unknown': {
     summary: 'The targetPort "{port}" of the Service is not the name of a container port.',
     nextStep: 'Name the container port so, or use its number.',
