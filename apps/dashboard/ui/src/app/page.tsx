@@ -17,6 +17,8 @@ const ObjectPage = onDemand(async () => (await import('../object')).ObjectPage);
 const ServersPage = onDemand(async () => (await import('../servers/servers-page')).ServersPage);
 const BackupsPage = onDemand(async () => (await import('../servers/backups-page')).BackupsPage);
 const VolumesPage = onDemand(async () => (await import('../servers/volumes-page')).VolumesPage);
+const DomainsPage = onDemand(async () => (await import('../teams/domains-page')).DomainsPage);
+const TeamsPage = onDemand(async () => (await import('../teams/teams-page')).TeamsPage);
 const MapPage = onDemand(async () => (await import('../map/map-page')).MapPage);
 const ProjectsPage = onDemand(async () => (await import('../compose/projects-page')).ProjectsPage);
 const ProjectPage = onDemand(async () => (await import('../compose/project-page')).ProjectPage);
@@ -60,6 +62,10 @@ function RoutedPage() {
       return <BackupsPage />;
     case 'volumes':
       return <VolumesPage />;
+    case 'domains':
+      return <DomainsPage />;
+    case 'teams':
+      return <TeamsPage />;
     case 'map':
       return <MapPage />;
     case 'compose':

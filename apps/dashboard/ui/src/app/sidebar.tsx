@@ -32,7 +32,7 @@ const sections = [
 ] as const;
 
 /** Pages whose address, route and title have the same name. */
-const operationPages = ['servers', 'backups', 'volumes'] as const;
+const operationPages = ['servers', 'backups', 'volumes', 'domains', 'teams'] as const;
 
 const messages = defineMessages({
   en: {
@@ -48,6 +48,8 @@ const messages = defineMessages({
     servers: 'Servers',
     backups: 'Backups',
     volumes: 'Volumes',
+    domains: 'Domains',
+    teams: 'Teams',
     access: 'Access control',
     workloads: 'Workloads',
     network: 'Network',
@@ -70,6 +72,8 @@ const messages = defineMessages({
     servers: '服务器',
     backups: '备份',
     volumes: '存储卷',
+    domains: '域名',
+    teams: '团队',
     access: '访问控制',
     workloads: '工作负载',
     network: '网络',

@@ -34,6 +34,8 @@ const pages = {
   backups: 'backups',
   volumes: 'volumes',
   map: 'map',
+  domains: 'domains',
+  teams: 'teams',
   helm: 'releases',
   compose: 'compose',
   'port-forwards': 'port-forwards',
