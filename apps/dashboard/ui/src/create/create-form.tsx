@@ -1,5 +1,5 @@
 import { type FormEvent, useState } from 'react';
-import { Button, Field } from '../components';
+import { Button, Field, TextField } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { ApiError, type KubernetesObject } from '../kubernetes';
 import { useCluster } from '../kubernetes-react';
@@ -130,18 +130,7 @@ export function CreateForm({ form, namespace: initialNamespace, onCreated, onEdi
           )}
         </Field>
       ))}
-      {isNamespaced && (
-        <Field label={t.namespace}>
-          {(attributes) => (
-            <input
-              {...attributes}
-              className="input"
-              value={namespace}
-              onChange={(event) => setNamespace(event.target.value)}
-            />
-          )}
-        </Field>
-      )}
+      {isNamespaced && <TextField label={t.namespace} value={namespace} onChange={setNamespace} />}
       <div className="form-actions">
         <Button kind="primary" type="submit" isBusy={isBusy}>
           {t.create}

@@ -17,6 +17,7 @@ const messages = defineMessages({
     choose: 'Choose a namespace that your account has access to.',
     failed: 'The history cannot be loaded',
     create: 'created',
+    request: 'started an action on',
     update: 'changed',
     delete: 'deleted',
     times: (count: number) => `${count} times`,
@@ -29,6 +30,7 @@ const messages = defineMessages({
     choose: '请选择您有权访问的命名空间。',
     failed: '无法加载历史记录',
     create: '创建了',
+    request: '发起了操作：',
     update: '更改了',
     delete: '删除了',
     times: (count) => `${count} 次`,
@@ -125,14 +127,17 @@ function EventItem({ event }: { event: PastEvent }) {
 function ChangeItem({ change }: { change: Change }) {
   const t = useMessages(messages);
   const { time, user, manager, verb, group, resource, kind, namespace, name } = change;
+  // The actions of servers are recorded with their options, and create no object.
+  const action = kind === 'ServerAction' ? (change.changes[0]?.after as { spec: object } | undefined) : undefined;
+  const options = Object.entries(action?.spec ?? {}).map(([path, after]: [string, unknown]) => ({ path, after }));
   return (
     <Entry
       time={time}
       title={
         <>
-          <strong>{user}</strong> {t[verb]}{' '}
+          <strong>{user}</strong> {action ? t.request : t[verb]}{' '}
           <ObjectName
-            resource={nameOfType({ group, plural: resource })}
+            resource={action ? undefined : nameOfType({ group, plural: resource })}
             kind={kind}
             namespace={namespace}
             name={name}
@@ -141,6 +146,7 @@ function ChangeItem({ change }: { change: Change }) {
       }
     >
       {manager && <p className="muted small">{manager}</p>}
+      {action && <ChangedFields change={{ ...change, changes: options }} />}
       {verb === 'update' && <ChangedFields change={change} />}
     </Entry>
   );

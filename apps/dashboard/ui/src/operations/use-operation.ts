@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from 'react';
 import { ApiError, type KubernetesClient } from '../kubernetes';
 import { readProgress } from './progress';
+import { listGaps } from './servers-api';
 
 export interface Run {
   /** `unknown`: the connection ended before the server reported a result. */
@@ -28,9 +29,10 @@ export function useOperation(client: Pick<KubernetesClient, 'send'>, path: strin
     update({});
     try {
       const response = await client.send('POST', path, { body, signal });
-      for await (const { text, warning, error, done } of readProgress(response)) {
+      for await (const { text, warning, error, done, backup } of readProgress(response)) {
         if (text !== undefined) update({ lines: [...current.lines, text.trimEnd()] });
         if (warning) update({ warnings: [...current.warnings, warning] });
+        if (backup) update({ warnings: [...current.warnings, ...listGaps(backup)] });
         if (error) return update({ state: 'failed', error: new Error(error) });
         if (done) return update({ state: 'done' });
       }

@@ -1,6 +1,6 @@
 import { type FormEvent, useState } from 'react';
 import { type Pod } from '../api-types';
-import { Button, Field, Notice, PlainTable, Section, Spinner } from '../components';
+import { Button, Notice, PlainTable, Section, Spinner, TextField } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject, type ResourceType } from '../kubernetes';
 import { useCluster, useFeed } from '../kubernetes-react';
@@ -120,20 +120,15 @@ function StartForward({ type, object, pod, forwards }: StartForwardProps) {
           ))}
         </div>
         <form className="inline-form" onSubmit={submit}>
-          <Field label={t.otherPort}>
-            {(attributes) => (
-              <input
-                {...attributes}
-                className="input"
-                type="number"
-                min={1}
-                max={65_535}
-                required
-                value={typed}
-                onChange={(event) => setTyped(event.target.value)}
-              />
-            )}
-          </Field>
+          <TextField
+            label={t.otherPort}
+            type="number"
+            min={1}
+            max={65_535}
+            required
+            value={typed}
+            onChange={setTyped}
+          />
           <Button type="submit" isBusy={forwards.isBusy}>
             {t.forward}
           </Button>

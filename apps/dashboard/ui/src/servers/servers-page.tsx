@@ -6,6 +6,7 @@ import { useCluster, useFeed } from '../kubernetes-react';
 import { useServersList } from '../operations/servers-api';
 import { Meter } from '../overview/meter';
 import { formatBytes } from '../quantity';
+import { Link, objectPath } from '../router';
 import { ObjectActions } from '../tools/actions/object-actions';
 import { PolledPage } from './polled-page';
 
@@ -14,6 +15,7 @@ const messages = defineMessages({
     title: 'Servers',
     server: 'Server',
     worker: 'Worker',
+    node: 'Details of the node',
     cordoned: 'Cordoned',
     components: 'Components',
     data: 'Data disk',
@@ -31,6 +33,7 @@ const messages = defineMessages({
     title: '服务器',
     server: '服务器',
     worker: '工作节点',
+    node: '节点详情',
     cordoned: '已封锁',
     components: '组件',
     data: '数据盘',
@@ -64,6 +67,7 @@ function MachineCard({ name, role, address, version, problem, components, disks 
     <Section title={name}>
       <div className="stack section-note">
         <p>{[t[role], address, version, node?.spec?.unschedulable && t.cordoned].filter(Boolean).join(' · ')}</p>
+        <Link to={objectPath({ resource: 'nodes', name })}>{t.node}</Link>
         {problem && <Notice kind="error" title={problem} />}
         <div className="action-buttons" role="group" aria-label={t.components}>
           {components.map((one) => (

@@ -69,9 +69,12 @@ function UsageChart({ claim, usedBytes }: Volume) {
     () => 60_000,
   );
   if (error) return <RequestError error={error} />;
-  const samples = [...(value?.items ?? []), { time: new Date().toISOString(), storage: usedBytes ?? null }];
-  const times = samples.map(({ time }) => Date.parse(time) / 1000);
-  const line = { label: t.used, color: '--log-3', values: samples.map(({ storage }) => storage) };
+  const samples = value?.items ?? [];
+  const now = Date.now() / 1000;
+  // The first point makes the axis span the whole period.
+  const times = [now - hours * 3600, ...samples.map(({ time }) => Date.parse(time) / 1000), now];
+  const values = [null, ...samples.map(({ storage }) => storage), usedBytes ?? null];
+  const line = { label: t.used, color: '--log-3', values };
   return (
     <>
       <PeriodSelect period={hours} setPeriod={setHours} />

@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import { Field, Notice, Spinner } from '../../components';
+import { Notice, Spinner, TextField } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
 import { type KubernetesObject, pathOf } from '../../kubernetes';
 import { useCluster } from '../../kubernetes-react';
@@ -77,21 +77,17 @@ export function ScaleDialog({ type, object, requests, onDone, onClose }: ActionD
       {scale.error && <RequestError error={scale.error} />}
       {!scale.error && !scale.value && <Spinner label={t.loading} />}
       {scale.value && (
-        <Field label={t.replicas} hint={t.running(scale.value.status?.replicas ?? 0)}>
-          {(attributes) => (
-            <input
-              {...attributes}
-              className="input"
-              type="number"
-              min={0}
-              step={1}
-              autoFocus
-              required
-              value={value}
-              onChange={(event) => setReplicas(event.target.value)}
-            />
-          )}
-        </Field>
+        <TextField
+          label={t.replicas}
+          hint={t.running(scale.value.status?.replicas ?? 0)}
+          type="number"
+          min={0}
+          step={1}
+          autoFocus
+          required
+          value={value}
+          onChange={setReplicas}
+        />
       )}
       {autoscaler.value && <Notice kind="warning">{t.autoscaled(autoscaler.value.metadata.name ?? '')}</Notice>}
     </ActionDialog>

@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import { Field } from '../../components';
+import { TextField } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
 import { ActionDialog } from './action-dialog';
 import { type ActionDialogContext } from './context';
@@ -29,18 +29,7 @@ export function TriggerDialog({ object, requests, onDone, onClose }: ActionDialo
         onDone(t.done(job));
       }}
     >
-      <Field label={t.job}>
-        {(attributes) => (
-          <input
-            {...attributes}
-            className="input mono"
-            value={job}
-            maxLength={63}
-            spellCheck={false}
-            onChange={(event) => setJob(event.target.value)}
-          />
-        )}
-      </Field>
+      <TextField label={t.job} className="input mono" value={job} maxLength={63} spellCheck={false} onChange={setJob} />
     </ActionDialog>
   );
 }

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'react';
 import { pluralTitle } from '../../cluster';
-import { Button, Dialog, Field, Notice } from '../../components';
+import { Button, Dialog, Notice, TextField } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
 import { ApiError, type ResourceType, type TableColumn, type TableRow } from '../../kubernetes';
 import { useCluster } from '../../kubernetes-react';
@@ -249,18 +249,6 @@ interface NumberFieldProps {
 
 function NumberField({ label, value, onChange }: NumberFieldProps) {
   return (
-    <Field label={label}>
-      {(attributes) => (
-        <input
-          {...attributes}
-          className="input"
-          inputMode="numeric"
-          autoComplete="off"
-          autoFocus
-          value={value}
-          onChange={(event) => onChange(event.target.value.trim())}
-        />
-      )}
-    </Field>
+    <TextField label={label} inputMode="numeric" autoFocus value={value} onChange={(text) => onChange(text.trim())} />
   );
 }
