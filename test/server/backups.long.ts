@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type BackupSummary } from '../../apps/server/src/backup/backup-catalog';
+import { type BackupSummary } from '#servers-api';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';
 import { ServersLab, START_MS } from './servers-lab';

@@ -28,6 +28,9 @@ export class GatewayModule {
     const isWorker = core.config.shared?.isWorker === true;
     const loadUploads = async (): Promise<DynamicModule> =>
       (await import('./extensions/uploads/uploads.module.js')).UploadsModule.forRoot(isWorker);
+    const loadServers = async (): Promise<DynamicModule> => ({
+      module: (await import('./extensions/servers/servers.module.js')).ServersModule,
+    });
     return {
       module: GatewayModule,
       imports: [
@@ -35,6 +38,7 @@ export class GatewayModule {
         isWorker ? BusRequestsModule : BootstrapModule,
         CustomResourcesModule,
         ...(core.config.uploads === undefined ? [] : [loadUploads()]),
+        ...(core.config.supervisors === undefined ? [] : [loadServers()]),
         ...(encryption === undefined ? [] : [EncryptionModule.with(encryption)]),
       ],
       providers: isWorker ? [] : [Compactor],

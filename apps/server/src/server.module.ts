@@ -9,6 +9,7 @@ import { type LocalServer } from './machine/local-server';
 import { MachineModule } from './machine/machine.module';
 import { MembershipModule } from './membership/membership.module';
 import { ProcessesModule } from './processes/processes.module';
+import { RemoteModule } from './remote/remote.module';
 import { SettingsModule } from './settings/settings.module';
 import { StatusController } from './status/status.controller';
 import { UpgradeController } from './upgrade/upgrade.controller';
@@ -24,6 +25,7 @@ import { VirtualAddressModule } from './virtual-address/virtual-address.module';
     VirtualAddressModule,
     SettingsModule,
     AlertsModule,
+    RemoteModule,
   ],
   controllers: [StatusController, UpgradeController],
   providers: [FirewallService],

@@ -17,6 +17,8 @@ export interface AdministratorOptions {
   readonly context?: string;
   /** Set if `context` is not for the cluster in `dataDir`. */
   readonly isRemote?: boolean;
+  /** Requests keep the administrator's rights, and have this user's name in the history and the audit log. */
+  readonly onBehalfOf?: string;
 }
 
 /** Whether the files in `dataDir` belong to the selected cluster. */
@@ -50,7 +52,11 @@ export async function asAdministrator<T>(
   options: AdministratorOptions,
   use: (client: ClosableObjectClient) => Promise<T>,
 ): Promise<T> {
-  return withCluster(await readCredentials(options), use);
+  const access = await readCredentials(options);
+  if (options.onBehalfOf === undefined) return withCluster(access, use);
+  const user = options.onBehalfOf.replace(/[^ -~]+/g, encodeURIComponent);
+  const impersonation = { 'impersonate-user': user, 'impersonate-group': 'system:masters' };
+  return withCluster({ ...access, impersonation }, use);
 }
 
 /** Calls `use` with an API client for the cluster, and closes the client afterwards. */

@@ -1,6 +1,6 @@
 import { basename, join } from 'node:path';
+import { type BackupSummary } from '#servers-api';
 import { snapshotCopies } from '#volumes/replicated';
-import { type BackupSummary } from '../../../apps/server/src/backup/backup-catalog';
 import { ServersLab } from '../servers-lab';
 import { type Command } from '../../standalone/simulation/steps';
 import { CLAIM } from './database';

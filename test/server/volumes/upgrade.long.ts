@@ -1,7 +1,7 @@
 /** @needs much-cpu */
 import { basename, join } from 'node:path';
 import { version } from '#cluster';
-import { type BackupSummary } from '../../../apps/server/src/backup/backup-catalog';
+import { type BackupSummary } from '#servers-api';
 import { Pebble } from '../../tools/pebble';
 import { describeWith } from '../../tools/requirements';
 import { OldInstallation, serverVersions } from '../old-installation';

@@ -1,6 +1,7 @@
 import { Inject, Injectable, Optional } from '@nestjs/common';
 import { type ResourceDefinition } from '#api';
 import { ApiError, type JsonValue, genericServerResponse, notFound } from '#machinery';
+import { serversApi } from '#servers-api';
 import { type Attributes, attributesOf, type Authorizer, AUTHORIZER } from '../auth/authz/attributes';
 import { forbiddenBy } from '../auth/authz/forbidden';
 import { offerOf, representation } from '../core/request/accept';
@@ -11,8 +12,9 @@ import { type RequestAudit } from '../core/request/request-audit';
 import { infoOf, type RequestInfo } from '../core/request/request-info';
 import { ResourceTable } from '../core/resources/resource-table';
 import { type ServedResource } from '../core/resources/served-resource';
-import { UPLOADS } from '../core/tokens';
+import { SERVERS, UPLOADS } from '../core/tokens';
 import { Aggregator } from '../extensions/aggregation/aggregator';
+import type { ServersHandler } from '../extensions/servers/servers-handler';
 import type { UploadsHandler } from '../extensions/uploads/uploads-handler';
 import { PathHandler } from './non-resource/path-handler';
 import { ResourceHandlers, methodNotAllowed } from './resource-handlers';
@@ -37,6 +39,7 @@ export class ApiServer {
     private readonly paths: PathHandler,
     private readonly aggregator: Aggregator,
     @Optional() @Inject(UPLOADS) private readonly uploads?: UploadsHandler,
+    @Optional() @Inject(SERVERS) private readonly servers?: ServersHandler,
   ) {}
 
   /** Rejects with `ApiError` unless the request succeeds. */
@@ -49,6 +52,7 @@ export class ApiServer {
     const resource = this.table.find(info.group, info.version, info.resource);
     if (resource === undefined) {
       if (this.uploads !== undefined && isImageTransfer(info)) return this.uploads.handle(request, info);
+      if (this.servers !== undefined && info.group === serversApi.group) return this.servers.handle(request, info);
       if (info.resource === '' || !this.table.hasGroupVersion(info.group, info.version)) {
         return this.paths.handle(request);
       }

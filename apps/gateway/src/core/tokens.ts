@@ -13,3 +13,5 @@ export const LOOPBACK = Symbol('loopback bus');
 export const ELECTOR = Symbol('LeaderElector');
 /** `UploadsHandler`. Absent if the gateway takes no uploads. */
 export const UPLOADS = Symbol('uploads');
+/** `ServersHandler`. Absent if the gateway has no supervisor. */
+export const SERVERS = Symbol('servers');

@@ -98,6 +98,7 @@ export function addClusterCommands(root: Command): void {
     .command('status')
     .description('print the status of the cluster')
     .addOption(dataDir())
+    .option('--kubeconfig <file>', 'ask the servers of the cluster in this kubeconfig')
     .addOption(outputOption())
     .action(lazyCommand(async () => (await import('./status.js')).status));
   root

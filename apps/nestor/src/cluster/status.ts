@@ -1,12 +1,21 @@
 import { existsSync } from 'node:fs';
-import { ask, commandFor, dataDirectory, holderOf, isServerDirectory } from '#cluster';
+import {
+  type AdministratorOptions,
+  ask,
+  commandFor,
+  dataDirectory,
+  holderOf,
+  isLocalCluster,
+  isServerDirectory,
+} from '#cluster';
 import { UserError } from '#machinery';
 import { type OutputOptions, printJson } from '#terminal';
 import { describe, inspectCluster, summarize } from '../../../local';
 
 /** Prints the status of the cluster on the data directory. Fails if none is running. */
-export async function status(options: OutputOptions & { dataDir: string }): Promise<void> {
-  if (isServerDirectory(options.dataDir)) return (await import('./server-status.js')).printClusterStatus(options);
+export async function status(options: OutputOptions & AdministratorOptions): Promise<void> {
+  if (!isLocalCluster(options) || isServerDirectory(options.dataDir))
+    return (await import('./server-status.js')).printClusterStatus(options);
   const directory = dataDirectory(options.dataDir);
   const isJson = options.output === 'json';
   const report = await ask(directory.socket, 'report');

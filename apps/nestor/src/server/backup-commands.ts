@@ -7,6 +7,9 @@ import { durationMs } from '../options/parsers';
 
 type CommandFactory = (name: string, description: string) => Command;
 
+/** Through the API, the servers use their own settings instead. */
+const serverOptions = ['dataDir', 'keyFile', 's3Endpoint', 's3Region', 's3CredentialsFile', 's3CaFile'];
+
 /**
  * Adds `nestor server backup`, `nestor server restore` and `nestor upgrade`.
  * @param creating adds a subcommand of `server` with the options of `init` and `join`
@@ -22,8 +25,7 @@ export function addBackupCommands(
   const backup = server
     .command('backup')
     .description('take and list backups of the cluster, and restore parts of them');
-  backup
-    .command('create', { isDefault: true })
+  withRemoteOptions(backup.command('create', { isDefault: true }))
     .description('back up the store, keys, settings and local volumes to backupLocation of cluster.yaml')
     .addOption(dataDir())
     .addOption(outputOption())
@@ -33,7 +35,7 @@ export function addBackupCommands(
         backup.error(`error: unknown command '${create.args[0]}'; use create, list, read, restore or store`);
     })
     .action(lazyCommand(async () => (await commands()).createBackup));
-  withS3Options(backup.command('list'))
+  withS3Options(withRemoteOptions(backup.command('list')))
     .alias('ls')
     .description('print the backups')
     .argument('[location]', "a directory or s3://bucket/prefix; default: the locations of this cluster's servers")
@@ -45,7 +47,7 @@ export function addBackupCommands(
     .argument('<backup>', 'a file, or s3://bucket/prefix/name')
     .option('--key-file <file>', 'file with the key of an encrypted backup')
     .action(lazyCommand(async () => (await commands()).printBackup));
-  withS3Options(backup.command('restore'))
+  withS3Options(withRemoteOptions(backup.command('restore')))
     .description("restore a namespace, a claim or a machine's volumes into the running cluster")
     .argument('<backup>', 'a file, or s3://bucket/prefix/name')
     .option('-n, --namespace <name>', 'restore this namespace, with the data of its claims')
@@ -57,7 +59,7 @@ export function addBackupCommands(
     .option('--dry-run', 'check the backup, and only print what would be restored', false)
     .option('--key-file <file>', 'file with the key of an encrypted backup (default: backupKeyFile)')
     .addOption(dataDir())
-    .action(lazyCommand(async () => (await operations()).restoreFromBackup.bind(undefined, terminalDialog)));
+    .action(lazyCommand(async () => (await commands()).restorePart));
   backup
     .command('store')
     .description("back up the store, keys and settings to this server's disk, without volumes")
@@ -77,6 +79,10 @@ export function addBackupCommands(
     .option('--dry-run', 'check the backup and this machine, and only print the plan', false)
     .action(lazyCommand(async () => (await import('./server-lifecycle.js')).lifecycle.restore));
   server
+    .command('act', { hidden: true })
+    .addOption(dataDir())
+    .action(lazyCommand(async () => (await operations()).runAction));
+  server
     .command('installed', { hidden: true })
     .addOption(dataDir())
     .action(lazyCommand(async () => (await import('./server-installed.js')).printInstalledVersion));
@@ -91,6 +97,12 @@ export function addBackupCommands(
         .default(scaleTimeout(300_000), `${scaleTimeout(5)}m`),
     )
     .action(lazyCommand(async () => (await operations()).upgradeCluster.bind(undefined, terminalDialog)));
+}
+
+function withRemoteOptions(command: Command): Command {
+  return command
+    .addOption(new Option('--context <name>', 'act through the API of this context').conflicts(serverOptions))
+    .addOption(new Option('--kubeconfig <file>', 'act through the API in this kubeconfig').conflicts(serverOptions));
 }
 
 function withS3Options(command: Command): Command {

@@ -1,10 +1,10 @@
+import { posix } from 'node:path';
+import { type AdministratorOptions } from '#cluster';
 import { formatBytes, formatTime, UserError } from '#machinery';
+import { type BackupList } from '#servers-api';
 import { alignColumns, type OutputOptions, printJson, reserveStandardOutput, terminalDialog } from '#terminal';
-import { backupProblems, ClusterBackups } from '../../../server';
-
-interface ServerOptions {
-  readonly dataDir: string;
-}
+import { backupProblems, ClusterBackups, restoreFromBackup } from '../../../server';
+import { findRemoteServers } from '../options/remote-servers';
 
 interface S3Options {
   readonly s3Endpoint?: string;
@@ -13,44 +13,59 @@ interface S3Options {
   readonly s3CaFile?: string;
 }
 
-const backupsIn = ({ dataDir }: ServerOptions): ClusterBackups => new ClusterBackups(terminalDialog, dataDir);
+const backupsIn = ({ dataDir }: AdministratorOptions): ClusterBackups => new ClusterBackups(terminalDialog, dataDir);
 
 /** `nestor server backup`. */
-export async function createBackup(options: ServerOptions & OutputOptions): Promise<void> {
+export async function createBackup(options: AdministratorOptions & OutputOptions): Promise<void> {
   if (options.output === 'json') reserveStandardOutput();
-  const summary = await backupsIn(options).create();
+  const servers = await findRemoteServers(options);
+  const result = await servers?.act(terminalDialog, { type: 'backups', namespace: '', name: '', options: {} });
+  const summary = result ? result.backup! : await backupsIn(options).create();
   if (options.output === 'json') printJson(summary);
   const problems = backupProblems(summary);
   if (problems.length > 0) throw new UserError(`the backup is incomplete:\n  ${problems.join('\n  ')}`);
 }
 
-export const createStoreBackup = (options: ServerOptions): Promise<void> => backupsIn(options).createOfStore();
-export const runScheduledBackup = (options: ServerOptions): Promise<void> => backupsIn(options).createIfDue();
-export const sendVolumes = (options: ServerOptions): Promise<void> => backupsIn(options).sendVolumes();
+export const createStoreBackup = (options: AdministratorOptions): Promise<void> => backupsIn(options).createOfStore();
+export const runScheduledBackup = (options: AdministratorOptions): Promise<void> => backupsIn(options).createIfDue();
+export const sendVolumes = (options: AdministratorOptions): Promise<void> => backupsIn(options).sendVolumes();
 
 /** `nestor server backup list`. */
 export async function showBackups(
   location: string | undefined,
-  options: ServerOptions & OutputOptions & S3Options,
+  options: AdministratorOptions & OutputOptions & S3Options,
 ): Promise<void> {
   if (
     location === undefined &&
     (options.s3Endpoint ?? options.s3Region ?? options.s3CredentialsFile ?? options.s3CaFile)
   )
     throw new UserError('the --s3 flags need a location: nestor server backup list s3://bucket/prefix');
-  const backups = await backupsIn(options).list(location, options);
+  const servers = await findRemoteServers(options);
+  if (servers && location !== undefined) throw new UserError('give either a location, or --context or --kubeconfig');
+  const remote = await servers?.list<BackupList>('backups');
+  for (const warning of remote?.warnings ?? []) console.error(`Note: ${warning}.`);
+  const backups = remote?.items ?? (await backupsIn(options).list(location, options));
   if (options.output === 'json') return printJson(backups);
   if (backups.length === 0)
     return console.log(`There are no backups${location ? ` in ${location}` : '. Take one with nestor server backup'}.`);
-  const rows = backups.map(({ createdAt, bytes: size, volumes, server, url, ...gaps }) => [
+  const rows = backups.map(({ createdAt, bytes: size, volumes, server = '-', name, url = name, ...gaps }) => [
     formatTime(Date.parse(createdAt)),
     backupProblems(gaps).length > 0 ? 'incomplete' : 'verified',
-    formatBytes(size),
-    `${volumes}/${volumes + gaps.missingVolumes.length}`,
+    size === undefined ? '-' : formatBytes(size),
+    volumes === undefined
+      ? `${gaps.missingVolumes.length} missing`
+      : `${volumes}/${volumes + gaps.missingVolumes.length}`,
     server,
     url,
   ]);
   console.log(alignColumns([['CREATED', 'STATE', 'SIZE', 'VOLUMES', 'SERVER', 'BACKUP'], ...rows]));
+}
+
+/** `nestor server backup restore`. Through the API, it takes the backups that `list` prints. */
+export async function restorePart(backup: string, options: Parameters<typeof restoreFromBackup>[2]): Promise<void> {
+  const servers = await findRemoteServers(options);
+  if (servers === undefined) return restoreFromBackup(terminalDialog, backup, options);
+  await servers.act(terminalDialog, { type: 'backups/restore', namespace: '', name: posix.basename(backup), options });
 }
 
 /** `nestor server backup read`. */

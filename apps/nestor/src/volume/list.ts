@@ -1,16 +1,15 @@
 import { type AdministratorOptions } from '#cluster';
 import { formatBytes, terminalText } from '#machinery';
+import { type UnclaimedData } from '#servers-api';
 import { alignColumns, type OutputOptions, printJson, terminalDialog } from '#terminal';
 import { describeAge, type VolumeSummary } from '#volumes/replicated';
-import { ClaimSnapshots, VolumeOperations } from '../../../server';
-
-type UnclaimedData = Awaited<ReturnType<VolumeOperations['list']>>['unclaimed'];
+import { listClaimSnapshots, listVolumes } from '../../../server';
 
 /** `nestor volume list`. */
-export async function listVolumes(
+export async function printVolumes(
   options: AdministratorOptions & OutputOptions & { readonly unclaimed: boolean },
 ): Promise<void> {
-  const { volumes: all, unclaimed } = await new VolumeOperations(terminalDialog, options).list();
+  const { volumes: all, unclaimed } = await listVolumes(terminalDialog, options);
   if (options.output === 'json') return printJson(options.unclaimed ? unclaimed : all);
   if (options.unclaimed)
     return console.log(unclaimed.length === 0 ? 'All data has a claim.' : describeUnclaimed(unclaimed));
@@ -19,7 +18,7 @@ export async function listVolumes(
   if (unclaimed.length > 0) console.log(`\n${describeUnclaimed(unclaimed)}`);
 }
 
-function describeUnclaimed(all: UnclaimedData): string {
+function describeUnclaimed(all: readonly UnclaimedData[]): string {
   const rows = all.map(({ claim = '-', state, deletedAt, volume, kind, size = '-', nodes }) =>
     [claim, state === 'deleted' ? `deleted ${deletedAt}` : state, kind, size, nodes.join(',') || '-', volume].map(
       (text) => terminalText(String(text)),
@@ -44,8 +43,8 @@ export function describeSummaries(volumes: readonly VolumeSummary[]): string {
 }
 
 /** `nestor volume snapshots`. */
-export async function listSnapshots(claim: string, options: AdministratorOptions & OutputOptions): Promise<void> {
-  const all = await new ClaimSnapshots(terminalDialog, options).list(claim);
+export async function printSnapshots(claim: string, options: AdministratorOptions & OutputOptions): Promise<void> {
+  const all = await listClaimSnapshots(terminalDialog, claim, options);
   if (options.output === 'json') return printJson(all);
   if (all.length === 0)
     return console.log(

@@ -1,5 +1,6 @@
 import { type Command } from 'commander';
 import { type AdministratorOptions } from '#cluster';
+import type { actOnVolume } from '../../../server';
 import { terminalDialog } from '#terminal';
 import { dataDir, kubeconfigHelp, outputOption } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
@@ -8,7 +9,11 @@ type Flags = AdministratorOptions & { readonly dryRun: boolean; readonly yes: bo
 
 const server = () => import('../../../server/index.js');
 const volumes = async (flags: Flags) => new (await server()).VolumeOperations(terminalDialog, flags);
-const snapshots = async (flags: Flags) => new (await server()).ClaimSnapshots(terminalDialog, flags);
+const act = (type: Parameters<typeof actOnVolume>[1]) =>
+  async function (this: Command): Promise<void> {
+    const [claim = '', snapshot] = this.args;
+    await (await server()).actOnVolume(terminalDialog, type, claim, { ...this.opts<Flags>(), snapshot });
+  };
 
 const snapshotHelp = 'its name; or an age such as 1h, for the latest snapshot that is at least so old';
 
@@ -21,37 +26,33 @@ export function addVolumeCommands(volume: Command): void {
   command('list', 'print where the copies are, their age, and the data that has no claim')
     .option('--unclaimed', 'print only the data that has no claim, also as JSON', false)
     .addOption(outputOption())
-    .action(lazyCommand(async () => (await import('./list.js')).listVolumes));
+    .action(lazyCommand(async () => (await import('./list.js')).printVolumes));
   forClaim('promote', 'continue from a standby, without the last writes of a lost machine')
     .option('--to <server>', 'default: the server with the youngest copy')
     .option('--yes', 'do not ask for confirmation', false)
     .option('--dry-run', 'only print what may be lost', false)
-    .action(async (claim: string, flags: Flags & { to?: string }) => (await volumes(flags)).promote(claim, flags));
+    .action(act('volumes/promote'));
   forClaim('accept-loss', 'confirm that the writes which a failover has left behind are not needed').action(
-    async (claim: string, flags: Flags) => (await volumes(flags)).acceptLoss(claim),
+    act('volumes/accept-loss'),
   );
   forClaim('snapshot', 'take a snapshot now, which stays until you delete it')
     .option('--as <name>', 'name of the snapshot (default: from the time)')
-    .action(async (claim: string, flags: Flags & { as?: string }) => (await snapshots(flags)).take(claim, flags.as));
+    .action(act('volumes/snapshot'));
   forClaim('rollback', 'return a claim to a snapshot, and keep its present state as another')
     .argument('<snapshot>', snapshotHelp)
     .option('--yes', 'do not ask for confirmation', false)
     .option('--dry-run', 'only print what would happen', false)
-    .action(async (claim: string, snapshot: string, flags: Flags) =>
-      (await volumes(flags)).rollBack(claim, snapshot, flags),
-    );
+    .action(act('volumes/rollback'));
   forClaim('snapshots', 'print the hourly, daily and named snapshots, and those that were kept aside')
     .addOption(outputOption())
-    .action(lazyCommand(async () => (await import('./list.js')).listSnapshots));
+    .action(lazyCommand(async () => (await import('./list.js')).printSnapshots));
   forClaim('restore', 'create a new claim from a snapshot')
     .argument('<snapshot>', snapshotHelp)
     .requiredOption('--as <name>', 'name of the new claim, in the same namespace')
-    .action(async (claim: string, snapshot: string, flags: Flags & { as: string }) =>
-      (await snapshots(flags)).restore(claim, snapshot, flags.as),
-    );
+    .action(act('volumes/restore'));
   forClaim('delete-snapshot', 'delete a named snapshot, or one that was kept aside')
     .argument('<snapshot>', 'its name')
-    .action(async (claim: string, snapshot: string, flags: Flags) => (await snapshots(flags)).delete(claim, snapshot));
+    .action(act('volumes/delete-snapshot'));
   forClaim('migrate', 'move a claim that no pod uses from local-path to a replicated volume')
     .option('--class <name>', 'the new StorageClass', 'replicated')
     .option('--size <quantity>', "the new size, which is enforced (default: the claim's)")
@@ -64,7 +65,7 @@ export function addVolumeCommands(volume: Command): void {
   withPlan(forClaim('undelete', 'bring back a deleted claim, with its data'))
     .option('--volume <name>', 'which one, if several deleted claims had this name')
     .option('--as <claim>', 'another name for the claim; without a namespace, in the same one')
-    .action(async (claim: string, flags: Flags) => (await volumes(flags)).undelete(claim, flags));
+    .action(act('volumes/undelete'));
   withPlan(command('adopt', 'give data on a disk its claim back, and keep the volume that this claim has now'))
     .argument('<volume>', 'as nestor status or nestor volume list prints it')
     .option('--as <claim>', 'another claim: namespace/name; without a namespace, in default')

@@ -1,7 +1,8 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { applyRetention, backupName, type BackupSummary, listBackups, writeSummary } from './backup-catalog';
+import { type BackupSummary } from '#servers-api';
+import { applyRetention, backupName, listBackups, writeSummary } from './backup-catalog';
 import { DirectoryLocation } from './directory-location';
 
 let directory: string;

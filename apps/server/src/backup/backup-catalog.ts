@@ -1,17 +1,6 @@
 import { readAtMost, UserError } from '#machinery';
+import { type BackupGaps, type BackupSummary } from '#servers-api';
 import { type BackupLocation } from './location';
-
-/** What a backup lacks. */
-export interface BackupGaps {
-  /** One sentence for each volume whose data is not in the backup. */
-  readonly missingVolumes: readonly string[];
-  /** The volumes that lack files, or may be inconsistent. Older versions omit this field and the next. */
-  readonly partialVolumes?: readonly string[];
-  /** What the hooks or files of a namespace have caused. That neither makes a server unhealthy nor stops an upgrade. */
-  readonly namespaceProblems?: readonly string[];
-  /** What failed on a machine. */
-  readonly problems: readonly string[];
-}
 
 /** Empty for a complete backup. */
 export function backupProblems({ problems, namespaceProblems = [] }: BackupGaps): string[] {
@@ -24,19 +13,6 @@ export function describeGaps({ missingVolumes, partialVolumes = [] }: BackupGaps
     ...missingVolumes.map((volume) => `lacks the volume ${volume}`),
     ...partialVolumes.map((volume) => `has an incomplete copy of the volume ${volume}`),
   ];
-}
-
-/** The file `<name>.json` beside a backup. It is written after the backup has been read back, and a restore does not need it. */
-export interface BackupSummary extends BackupGaps {
-  readonly name: string;
-  readonly url: string;
-  /** The server that wrote it. */
-  readonly server: string;
-  /** RFC 3339. */
-  readonly createdAt: string;
-  readonly bytes: number;
-  /** The number of volumes that it has. */
-  readonly volumes: number;
 }
 
 /** A backup, its summary, or the draft of either. */

@@ -1,5 +1,5 @@
 import { parseCronSchedule } from '#machinery';
-import { type BackupSummary } from './backup-catalog';
+import { type BackupSummary } from '#servers-api';
 import { describeState, dueAt, describeUnsavedVolumes, readState } from './backup-state';
 import { gapsOf } from './read-backup';
 

@@ -8,11 +8,12 @@ import {
   parseCronSchedule,
   UserError,
 } from '#machinery';
+import { type BackupSummary } from '#servers-api';
 import { type KeyValueStore } from '#store';
 import { type ClusterConfig } from '../../../composition';
 import { type LocalServer, type StatusSection } from '../machine/local-server';
 import { storeKeyOf } from '../machine/store-lock';
-import { type BackupSummary, describeGaps } from './backup-catalog';
+import { describeGaps } from './backup-catalog';
 import { type ClusterVolume } from './cluster-volumes';
 
 /** What all servers know about backups. Written under the lock of backups. */

@@ -3,17 +3,18 @@ import { resolve } from 'node:path';
 import { type Writable } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { readKnownServers, type ServerAddress } from '#cluster';
-import { errorMessage, formatBytes, systemClock, UserError } from '#machinery';
+import { type ServerAddress } from '#cluster';
+import { formatBytes, systemClock, UserError } from '#machinery';
+import { type BackupSummary } from '#servers-api';
 import { type BackupManifest } from '#snapshot';
 import { type Dialog, withInterruption } from '#terminal';
 import { readLocalServer } from '../machine/local-server';
 import { LockHeldError } from '../machine/store-lock';
-import { askServer } from '../machine/supervisor-client';
-import { type BackupSummary, describeGaps, listBackups } from './backup-catalog';
+import { describeGaps, listBackups } from './backup-catalog';
 import { type BackupState, dueAt, scheduleOf } from './backup-state';
 import { decrypt } from './encryption';
 import { exportVolumes } from './export-volumes';
+import { listOnServers } from './list-on-servers';
 import { absoluteLocation, backupAt, type LocationOptions, readKey, withLocation } from './open-location';
 import { takeBackup, takeStoreBackup } from './take-backup';
 import { writeToParent } from './volume-command';
@@ -94,7 +95,11 @@ export class ClusterBackups {
 
   /** @param location a directory or `s3://bucket/prefix`. Default: the locations of the cluster's servers */
   async list(location: string | undefined, s3: S3Options): Promise<BackupSummary[]> {
-    if (location === undefined) return this.listOnServers();
+    if (location === undefined) {
+      const { items, warnings } = await listOnServers(await readLocalServer(this.dataDir));
+      for (const warning of warnings) this.note(warning);
+      return items;
+    }
     if (!location.includes('://') && !existsSync(location))
       throw new UserError(`${resolve(location)} does not exist; check the path, and that its file system is mounted`);
     return withLocation({ ...s3, location: absoluteLocation(location) }, (opened) =>
@@ -112,28 +117,6 @@ export class ClusterBackups {
     const key = await readKey(options.keyFile);
     await withLocation({ ...options, location }, (opened) =>
       pipeline(decrypt(opened.read(name), key, url), output, { end: false }),
-    );
-  }
-
-  /** Asks every server, since each may have a directory of its own. */
-  private async listOnServers(): Promise<BackupSummary[]> {
-    const { directory, self } = await readLocalServer(this.dataDir);
-    const servers = readKnownServers(directory, self);
-    const results = await Promise.allSettled(
-      servers.map(({ address }) =>
-        askServer<BackupSummary[]>(directory, address, 'backup/list', {}, { timeoutMs: 30_000 }),
-      ),
-    );
-    const failures = results.flatMap((result, index) =>
-      result.status === 'rejected'
-        ? `cannot list the backups of ${servers[index]?.name}: ${errorMessage(result.reason)}`
-        : [],
-    );
-    if (failures.length === servers.length) throw new UserError(failures.join('\n'));
-    for (const failure of failures) this.note(failure);
-    const found = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
-    return [...new Map(found.map((one) => [one.url, one])).values()].sort((a, b) =>
-      a.createdAt.localeCompare(b.createdAt),
     );
   }
 

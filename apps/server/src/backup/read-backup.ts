@@ -1,7 +1,7 @@
 import { packFile } from '#images/tar';
 import { UserError } from '#machinery';
+import { type BackupGaps } from '#servers-api';
 import { ArchiveError, type BackupManifest, type Manifest } from '#snapshot';
-import { type BackupGaps } from './backup-catalog';
 import { decrypt } from './encryption';
 import { type BackupLocation } from './location';
 

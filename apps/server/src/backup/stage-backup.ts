@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { pathsIn, peerUrl, type ServerAddress, type ServerDirectory, volumeFolders } from '#cluster';
 import { readOptional, removeDirectory, runProgram, exists } from '#host';
+import { type BackupGaps } from '#servers-api';
 import {
   type BackupManifest,
   type Manifest,
@@ -13,7 +14,6 @@ import {
   unpack,
 } from '#snapshot';
 import { restoreSnapshot } from '#store';
-import { type BackupGaps } from './backup-catalog';
 import { type BackupLocation } from './location';
 import { gapsOf, machinesOf, readBackup, reportFile, reportPath, type ServerReport } from './read-backup';
 import { heldFolder } from './restored-volumes';

@@ -1,10 +1,11 @@
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { errorMessage, systemClock } from '#machinery';
 import { runSubcommand } from '#cluster';
+import { type BackupSummary } from '#servers-api';
 import { type Logger } from '#telemetry';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER, type StatusSection } from '../machine/local-server';
-import { type BackupSummary, listBackups } from './backup-catalog';
+import { listBackups } from './backup-catalog';
 import { type BackupState, dueAt, scheduleOf } from './backup-state';
 import { storeBackups } from './take-backup';
 

@@ -4,6 +4,7 @@ import { json } from 'node:stream/consumers';
 import { asAdministrator, readKnownServers, type ServerAddress, storeAddressOf, version } from '#cluster';
 import { packDirectory, packFile } from '#images/tar';
 import { errorMessage, systemClock, UserError } from '#machinery';
+import { type BackupSummary } from '#servers-api';
 import {
   ArchiveError,
   ArchiveWriter,
@@ -22,15 +23,7 @@ import { withClusterLock } from '../machine/store-lock';
 import { askServer, streamFromServer } from '../machine/supervisor-client';
 import { readClaimFacts } from '../unclaimed/read-claim-facts';
 import { findUnclaimedData } from '../unclaimed/unclaimed-data';
-import {
-  backupProblems,
-  applyRetention,
-  backupName,
-  type BackupSummary,
-  describeGaps,
-  isBackupOf,
-  writeSummary,
-} from './backup-catalog';
+import { backupProblems, applyRetention, backupName, describeGaps, isBackupOf, writeSummary } from './backup-catalog';
 import { type BackupState, readState, writeState } from './backup-state';
 import { type ClusterVolume, listClusterVolumes, listWorkers } from './cluster-volumes';
 import { DirectoryLocation } from './directory-location';

@@ -1,12 +1,6 @@
 import { someOf } from '#cluster';
-import {
-  type ClaimFact,
-  type ClaimFacts,
-  findUnclaimedData,
-  type UnclaimedData,
-  whyBlocked,
-} from '../unclaimed/unclaimed-data';
-import { type Problem } from './problem';
+import { type UnclaimedData, type Problem } from '#servers-api';
+import { type ClaimFact, type ClaimFacts, findUnclaimedData, whyBlocked } from '../unclaimed/unclaimed-data';
 
 /**
  * Data that has lost its claim, and claims that have lost their data or hold too much. Each next step begins with a command that

@@ -1,8 +1,9 @@
 import { type ServerDirectory } from '#cluster';
 import { systemClock } from '#machinery';
+import { type Problem } from '#servers-api';
 import { summarizeVolumes, type VolumeSummary } from '#volumes/replicated';
 import { findDifferences } from '../settings/differences';
-import { type NodeReport, observeCluster, type ServerReport } from './observations';
+import { type NodeReport, type Observations, observeCluster, type ServerReport } from './observations';
 import { findProblems, formatProblem } from './problems';
 
 /** The output of `nestor status --output json` on a server. */
@@ -21,8 +22,10 @@ export interface ClusterStatus {
 /** Asks every server and the API. What does not respond is one of the problems. */
 export async function clusterStatus(directory: ServerDirectory): Promise<ClusterStatus> {
   const observations = await observeCluster(directory);
-  const { servers, api } = observations;
-  const problems = findProblems(observations, directory).problems.map(formatProblem);
+  return summarizeCluster(observations, findProblems(observations, directory).problems);
+}
+
+export function summarizeCluster({ servers, api }: Observations, problems: readonly Problem[]): ClusterStatus {
   const { nodes = [], replicatedVolumes = [] } = 'error' in api ? {} : api;
   const volumes = summarizeVolumes(
     replicatedVolumes,
@@ -31,7 +34,7 @@ export async function clusterStatus(directory: ServerDirectory): Promise<Cluster
   );
   return {
     healthy: problems.length === 0,
-    problems,
+    problems: problems.map(formatProblem),
     notes: findDifferences(servers.filter((server) => 'sections' in server)).notes,
     servers,
     nodes,

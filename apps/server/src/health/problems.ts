@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { type ServerDirectory, storeUrl, someOf } from '#cluster';
 import { formatBytes, groupBy, systemClock } from '#machinery';
+import { type Problem } from '#servers-api';
 import { findVolumeProblems } from '#volumes/replicated';
 import { certificateProblems, quotaKey, type ServerStatus } from '../processes/server-status';
 import { findDifferences } from '../settings/differences';
 import { poolPaths } from '../volumes/pool/pool-files';
 import { findClaimProblems } from './claim-problems';
 import { type ApiObjects, type Observations } from './observations';
-import { type Problem } from './problem';
 
 export { type Problem };
 

@@ -12,6 +12,7 @@ import {
   terminalText,
   UserError,
 } from '#machinery';
+import { type Snapshot } from '#servers-api';
 import { type Dialog } from '#terminal';
 import {
   parseSnapshot,
@@ -28,12 +29,6 @@ import { findSnapshot } from './rollback/plan';
 import { collectGroup, readVolume } from './volume-move';
 
 const WAIT_MS = 60_000;
-
-interface ListedSnapshot extends Pick<SnapshotCopy, 'name' | 'kind'> {
-  readonly time: string;
-  /** The servers that have it. */
-  readonly nodes: readonly string[];
-}
 
 /** The snapshots of replicated volumes. A claim is given as `namespace/name`, or as a name in `default`. */
 export class ClaimSnapshots {
@@ -74,16 +69,9 @@ export class ClaimSnapshots {
   }
 
   /** The oldest snapshot is the first. */
-  async list(claim: string): Promise<ListedSnapshot[]> {
+  async list(claim: string): Promise<Snapshot[]> {
     const volume = await asAdministrator(this.cluster, (client) => readVolume(client, parseClaim(claim, 'default')));
-    return [...groupBy(snapshotCopies(volume), ({ name }) => name)]
-      .map(([name, same]) => ({
-        name,
-        time: formatTime(parseSnapshot(same[0]!.snapshot).time),
-        kind: same.find(({ kind }) => kind !== 'history')?.kind ?? 'history',
-        nodes: [...new Set(same.map(({ node }) => node))],
-      }))
-      .sort((a, b) => a.time.localeCompare(b.time));
+    return listSnapshots(volume);
   }
 
   /** Creates a new claim from the snapshot with the name or age `wanted`. */
@@ -143,6 +131,17 @@ export class ClaimSnapshots {
       this.dialog.say(`Deleted ${name}.`);
     });
   }
+}
+
+export function listSnapshots(volume: ReplicatedVolume): Snapshot[] {
+  return [...groupBy(snapshotCopies(volume), ({ name }) => name)]
+    .map(([name, same]) => ({
+      name,
+      time: formatTime(parseSnapshot(same[0]!.snapshot).time),
+      kind: same.find(({ kind }) => kind !== 'history')?.kind ?? 'history',
+      nodes: [...new Set(same.map(({ node }) => node))],
+    }))
+    .sort((a, b) => a.time.localeCompare(b.time));
 }
 
 /** Other commands and the controller change the same list, so the write is conditional. */

@@ -1,9 +1,10 @@
 import { type AdministratorOptions, asAdministrator } from '#cluster';
 import { formatKey, ignoring, objectKey, systemClock, terminalText, UserError } from '#machinery';
+import { type UnclaimedData } from '#servers-api';
 import { type Dialog } from '#terminal';
 import { replicatedVolumes, summarizeVolumes, type VolumeSummary } from '#volumes/replicated';
 import { readClaimFacts } from '../unclaimed/read-claim-facts';
-import { findUnclaimedData, type UnclaimedData } from '../unclaimed/unclaimed-data';
+import { findUnclaimedData } from '../unclaimed/unclaimed-data';
 import { parseClaim } from '../volume-objects/claim-name';
 import { applyAdoption } from './adopt/apply';
 import { collectAdoption } from './adopt/collect';

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { addAbortSignal, Readable } from 'node:stream';
+import { type AdministratorOptions } from '#cluster';
 import { countOf, isDns1123Label, isDns1123Subdomain, terminalText, UserError } from '#machinery';
 import { type Dialog, withInterruption } from '#terminal';
 import { backupAt, type LocationOptions, locationOptionsOf, readKey, withLocation } from '../backup/open-location';
@@ -10,8 +11,7 @@ import { type BackupReader } from './backup-contents';
 import { type Part } from './plan';
 import { restorePart } from './restore-part';
 
-interface RestorePartOptions extends Omit<LocationOptions, 'location'> {
-  readonly dataDir: string;
+interface RestorePartOptions extends Omit<LocationOptions, 'location'>, AdministratorOptions {
   readonly keyFile?: string;
   readonly namespace?: string;
   readonly claim?: string;

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
-import { asAdministrator, toUserError } from '#cluster';
+import { type AdministratorOptions, asAdministrator, toUserError } from '#cluster';
 import { type UploadedImage } from '#images/pins';
 import { errorMessage, formatBytes, groupBy, ignoring, terminalText, UserError } from '#machinery';
 import { removeDirectory, roomIn } from '#host';
@@ -21,7 +21,7 @@ import { CLAIMS, UPLOADED_IMAGES } from './object-rules';
 import { checkNamespace, describeObject, type Part, planObjects, type Step } from './plan';
 import { writeObjects } from './write-objects';
 
-export interface RestoreRequest {
+export interface RestoreRequest extends Pick<AdministratorOptions, 'onBehalfOf'> {
   readonly read: BackupReader;
   readonly part: Part;
   /** The machine for the volumes, instead of their own. */
@@ -41,7 +41,7 @@ export interface RestoreResult {
 /** Prints a plan, and restores a part of a backup into the running cluster. After an interruption, the same call completes it. */
 export async function restorePart(server: LocalServer, request: RestoreRequest): Promise<RestoreResult> {
   const run = (scratch: string, signal: AbortSignal): Promise<RestoreResult> =>
-    asAdministrator({ dataDir: server.directory.root }, (client) =>
+    asAdministrator({ dataDir: server.directory.root, onBehalfOf: request.onBehalfOf }, (client) =>
       restore(server, client, scratch, { ...request, signal }),
     );
   if (request.dryRun) {

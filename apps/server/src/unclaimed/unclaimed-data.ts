@@ -1,4 +1,5 @@
 import { groupBy } from '#machinery';
+import { type UnclaimedData } from '#servers-api';
 import { type ClaimIdentity, type LocalRecords, whySuperseded } from '#volumes';
 import { migratedPrefix, parseSnapshot, type ReplicatedVolume, type UnknownCopy } from '#volumes/replicated';
 
@@ -30,29 +31,6 @@ export interface ClaimFacts {
   readonly localRecords: Readonly<Record<string, LocalRecords>>;
   /** By node. */
   readonly unknownCopies: Readonly<Record<string, readonly UnknownCopy[]>>;
-}
-
-/**
- * - `unknown`: a disk has the data, and it has no PersistentVolume.
- * - `superseded`: a claim is bound to it, but that claim is from a store that went back in time.
- * - `deleted`: its claim was deleted, and it is retained for a time.
- * - `released`: its claim is gone, and the reclaim policy `Retain` keeps it.
- * - `adopting`: a command that gives it a claim has not finished.
- */
-export type UnclaimedState = 'unknown' | 'superseded' | 'deleted' | 'released' | 'adopting';
-
-/** Data on a disk that no pod can use. */
-export interface UnclaimedData {
-  readonly volume: string;
-  readonly kind: 'local' | 'replicated';
-  readonly state: UnclaimedState;
-  /** The claim that it had. Version 0.2.0 has not recorded that. */
-  readonly claim?: string;
-  readonly nodes: readonly string[];
-  readonly size?: string;
-  readonly deletedAt?: string;
-  /** It was in use at this time or later, in milliseconds; 0 if that is unknown. */
-  readonly usedAt: number;
 }
 
 /** The data that was used last comes first. */
@@ -96,7 +74,7 @@ function findLocal(facts: ClaimFacts, volumes: Volumes): UnclaimedData[] {
   );
 }
 
-function stateWithoutClaim(persistent: PersistentVolumeFact | undefined): UnclaimedState {
+function stateWithoutClaim(persistent: PersistentVolumeFact | undefined): UnclaimedData['state'] {
   return persistent === undefined ? 'unknown' : 'released';
 }
 

@@ -1,7 +1,7 @@
 import { version } from '#cluster';
 import { errorMessage, systemClock, terminalText, UserError } from '#machinery';
+import { type BackupGaps } from '#servers-api';
 import { type Dialog, withInterruption } from '#terminal';
-import { type BackupGaps } from '../backup/backup-catalog';
 import { type LocalServer, readLocalServer } from '../machine/local-server';
 import { withClusterLock } from '../machine/store-lock';
 import { restartedServers } from './restarted-servers';

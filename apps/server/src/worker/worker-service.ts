@@ -13,6 +13,7 @@ import { RECEIVER, RestoreController } from '../backup/restore.controller';
 import { expectVolumes, type Receiver, receiveVolumes } from '../backup/restored-volumes';
 import { streamFromCommand } from '../backup/volume-command';
 import { type CopyRequest, listVolumes, type LocalNode } from '../backup/volume-source';
+import { DisksController, MachineFolders } from '../disks/disks.controller';
 import { LOGGER } from '../machine/local-server';
 import { RESTART_DELAY_MS, runInstalled } from '../machine/restart';
 import { NoResponseError, type TlsOptions } from '../machine/supervisor-client';
@@ -76,12 +77,13 @@ class WorkerUpgradeController {
   }
 }
 
-@Module({ controllers: [WorkerController, WorkerUpgradeController, RestoreController] })
+@Module({ controllers: [WorkerController, WorkerUpgradeController, RestoreController, DisksController] })
 class WorkerModule {
   static forRoot(worker: Worker): DynamicModule {
     const providers = [
       { provide: WORKER, useValue: worker },
       { provide: LOGGER, useValue: worker.logger },
+      { provide: MachineFolders, useValue: { root: worker.directory.root, node: worker.node.name } },
       { provide: RECEIVER, useValue: () => receiverOf(worker, 'restored-part') },
     ];
     return { module: WorkerModule, global: true, providers, exports: [LOGGER] };

@@ -21,28 +21,27 @@ export class DashboardProxy {
   readonly route: PathRoute = async (request) => {
     if (request.path !== dashboardPath) return undefined;
     if (request.method !== 'POST') throw genericServerResponse(405);
-    return forward(passageTo('/dashboard/start', request), await this.findSupervisor(null));
+    return forward(passageTo('/dashboard/start', request), await findSupervisor(this.config, null));
   };
 
   /** Resolves when the connection ends. */
   async upgrade(request: ApiRequest, client: Duplex, head: Buffer): Promise<void> {
-    const supervisor = await this.findSupervisor(request.query.get('server'));
+    const supervisor = await findSupervisor(this.config, request.query.get('server'));
     await forwardUpgrade(passageTo('/dashboard/tunnel', request), supervisor, client, head);
   }
+}
 
-  /** @param address null selects this server */
-  private async findSupervisor(address: string | null): Promise<Backend> {
-    const { supervisors, agents } = this.config;
-    if (supervisors === undefined || agents === undefined) throw genericServerResponse(404);
-    const urls = (await readServerUrls(supervisors.file, supervisors.own)).map((url) => new URL(url));
-    const url = urls.find(({ hostname }) => address === null || hostname === address);
-    if (url === undefined) throw badRequest(`the cluster has no server at ${address}`);
-    const { certificatePem: cert, keyPem: key, caPem: ca } = agents();
-    const { hostname: host, port } = url;
-    const connect: Backend['connect'] = async (signal) =>
-      secure(await dial(host, Number(port), signal), { host, ca, cert, key });
-    return { scheme: 'https', authority: url.host, connect };
-  }
+/** @param address null selects this server */
+export async function findSupervisor({ supervisors, agents }: GatewayConfig, address: string | null): Promise<Backend> {
+  if (supervisors === undefined || agents === undefined) throw genericServerResponse(404);
+  const urls = (await readServerUrls(supervisors.file, supervisors.own)).map((url) => new URL(url));
+  const url = urls.find(({ hostname }) => address === null || hostname === address);
+  if (url === undefined) throw badRequest(`the cluster has no server at ${address}`);
+  const { certificatePem: cert, keyPem: key, caPem: ca } = agents();
+  const { hostname: host, port } = url;
+  const connect: Backend['connect'] = async (signal) =>
+    secure(await dial(host, Number(port), signal), { host, ca, cert, key });
+  return { scheme: 'https', authority: url.host, connect };
 }
 
 /** Supervisors take the gateway for an administrator, so the client must have no say in the URL. */

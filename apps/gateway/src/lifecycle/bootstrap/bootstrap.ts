@@ -27,6 +27,7 @@ import { covers } from '../../auth/authz/rules';
 import { systemContext } from '../../core/request/write-context';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { LOGGER } from '../../core/tokens';
+import { serversRoles } from '../../extensions/servers/roles';
 import { uploadRoleBindings, uploadRoles } from '../../extensions/uploads/objects';
 import { Writer } from '../../storage/registry/writer';
 
@@ -64,8 +65,9 @@ export class Bootstrap {
     ]);
   }
 
-  async ensureUploadRoles(): Promise<void> {
-    await this.ensureAll(resources.clusterRoles, uploadRoles, reconcileRole);
+  /** Creates the roles for what only the gateways of `nestor server` offer. */
+  async ensureServerRoles(): Promise<void> {
+    await this.ensureAll(resources.clusterRoles, [...uploadRoles, ...serversRoles], reconcileRole);
     await this.ensureAll(resources.clusterRoleBindings, uploadRoleBindings, reconcileBinding);
   }
 

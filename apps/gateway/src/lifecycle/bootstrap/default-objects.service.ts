@@ -43,7 +43,7 @@ export class DefaultObjectsService implements OnModuleInit, OnApplicationBootstr
     const write = async (): Promise<void> => {
       if (isWritten) return;
       await Promise.all([bootstrap.run(this.config.roles), ensureLocalApiServices(bootstrap, table)]);
-      if (this.config.uploads !== undefined) await bootstrap.ensureUploadRoles();
+      if (this.config.uploads !== undefined) await bootstrap.ensureServerRoles();
       isWritten = true;
     };
     // A new cluster is of no use without them.

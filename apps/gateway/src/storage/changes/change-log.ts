@@ -5,10 +5,9 @@ import { type Clock, type DeepReadonly, encodeJson, type KubernetesObject } from
 import { type KeyValueStore, type RequestOp } from '#store';
 import { objectKey, prefixEnd, resourceKeyPrefix } from '../../core/cache/keys';
 import { type StoredValue } from '../../core/cache/stored-value';
-import { type WriteContext } from '../../core/request/write-context';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { CLOCK, STORE } from '../../core/tokens';
-import { type ChangeRecord, describeChange } from './change-record';
+import { type Author, type ChangeRecord, describeChange } from './change-record';
 
 /** A change that a reader has not acknowledged yet. */
 export interface PendingChange extends ChangeRecord {
@@ -57,7 +56,7 @@ export class ChangeLog {
     before: DeepReadonly<KubernetesObject> | undefined,
     after: DeepReadonly<KubernetesObject> | undefined,
     objectBytes: number,
-    context: WriteContext,
+    context: Author,
   ): RequestOp | undefined {
     const now = this.clock.now();
     if (!this.hasReader(now) || this.isFull()) return undefined;
@@ -68,6 +67,12 @@ export class ChangeLog {
     this.pendingBytes += value.length;
     const order = now.toString(36).padStart(9, '0');
     return { type: 'put', request: { key: `${prefix}${order}-${randomUUID()}`, value } };
+  }
+
+  /** Records a request that stores no object, as the creation of `description`. */
+  async recordRequest(key: string, description: KubernetesObject, author: Author): Promise<void> {
+    const operation = this.operationFor(key, undefined, description, 0, author);
+    if (operation !== undefined) await this.store.txn({ compare: [], success: [operation], failure: [] });
   }
 
   /** The oldest changes that are not acknowledged. */

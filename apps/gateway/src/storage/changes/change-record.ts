@@ -31,7 +31,7 @@ export interface ChangeRecord {
 }
 
 type State = DeepReadonly<KubernetesObject> | undefined;
-type Author = Pick<WriteContext, 'user' | 'manager' | 'subresource'>;
+export type Author = Pick<WriteContext, 'user' | 'manager' | 'subresource'>;
 
 /** Components write these all the time. Recording them would hide what users change. */
 const unrecorded = new Set(['core/events', 'events.k8s.io/events', 'coordination.k8s.io/leases']);

@@ -1,5 +1,6 @@
 import { someOf } from '#cluster';
 import { errorMessage } from '#machinery';
+import { type UnclaimedData } from '#servers-api';
 import {
   adoptedSpec,
   newPersistentVolume,
@@ -7,7 +8,7 @@ import {
   type ReplicatedVolume,
   storageBytes,
 } from '#volumes/replicated';
-import { type ClaimFact, type ClaimFacts, findUnclaimedData, type UnclaimedData } from '../../unclaimed/unclaimed-data';
+import { type ClaimFact, type ClaimFacts, findUnclaimedData } from '../../unclaimed/unclaimed-data';
 
 /** `adopt` names the volume. `undelete` names the deleted claim, and may name one of its volumes. */
 export interface AdoptionRequest {

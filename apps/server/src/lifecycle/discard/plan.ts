@@ -1,6 +1,7 @@
 import { someOf } from '#cluster';
+import { type UnclaimedData } from '#servers-api';
 import { findDependent, newPersistentVolume, newReplicatedVolume, type ReplicatedVolume } from '#volumes/replicated';
-import { type ClaimFacts, findUnclaimedData, type UnclaimedData } from '../../unclaimed/unclaimed-data';
+import { type ClaimFacts, findUnclaimedData } from '../../unclaimed/unclaimed-data';
 
 export interface DiscardPlan {
   readonly data: UnclaimedData;

@@ -1,0 +1,104 @@
+import { Readable } from 'node:stream';
+import { buffer, json } from 'node:stream/consumers';
+import { Inject, Injectable } from '@nestjs/common';
+import { badRequest, genericServerResponse, serviceUnavailable, tooManyRequests } from '#machinery';
+import { type Action, type Caller, parseAction, serversApi } from '#servers-api';
+import { attributesOf, type Authorizer, AUTHORIZER } from '../../auth/authz/attributes';
+import { type GatewayConfig } from '../../config';
+import { type ApiRequest } from '../../core/request/api-request';
+import { type ApiResult } from '../../core/request/api-result';
+import { type RequestInfo } from '../../core/request/request-info';
+import { managerFromUserAgent } from '../../core/request/write-context';
+import { CONFIG } from '../../core/tokens';
+import { ChangeLog } from '../../storage/changes/change-log';
+import { findSupervisor } from '../proxy/dashboard-proxy';
+import { forward } from '../proxy/forward';
+
+/** The supervisor has few connections. Teams together cannot take those of the users with cluster-wide rights. */
+const maxPending = { forClusterWide: 32, forNamespace: 8, forAllNamespaces: 48 };
+
+/** Passes the authorized requests of the servers' API to this server's supervisor. */
+@Injectable()
+export class ServersHandler {
+  private readonly pending = new Set<Caller>();
+
+  constructor(
+    @Inject(CONFIG) private readonly config: GatewayConfig,
+    @Inject(AUTHORIZER) private readonly authorizer: Authorizer,
+    private readonly changes: ChangeLog,
+  ) {}
+
+  async handle(request: ApiRequest, info: RequestInfo): Promise<ApiResult> {
+    const { user, query } = request;
+    const { verb, version, resource, namespace, parts } = info;
+    const served = namespace === '' ? ['servers', 'backups', 'volumes'] : ['backups', 'volumes'];
+    if (version !== serversApi.version || !served.includes(resource) || parts.length > 3)
+      throw genericServerResponse(404);
+    if (verb !== 'list' && verb !== 'create') throw genericServerResponse(405);
+    // Above all, `?dryRun=All` must not be ignored.
+    const parameter = [...query.keys()].find((key) => key !== 'timeout');
+    if (parameter !== undefined) throw badRequest(`${resource} take no parameter ${parameter} in the URL`);
+    const { allowed } = this.authorizer.authorize(attributesOf(user, { ...info, namespace: '' }, query));
+    const caller: Caller = { user: user.name, namespace, isClusterWide: allowed };
+    if (!this.hasRoomFor(caller)) throw tooManyRequests('too many requests wait for this server', 1);
+    this.pending.add(caller);
+    try {
+      if (verb === 'create') return await this.act(request, info, caller);
+      const body = await buffer(await this.ask(resource, caller, request));
+      return { type: 'raw', status: 200, headers: { 'content-type': 'application/json' }, body };
+    } finally {
+      this.pending.delete(caller);
+    }
+  }
+
+  private hasRoomFor({ isClusterWide, namespace }: Caller): boolean {
+    const rivals = [...this.pending].filter((other) => other.isClusterWide === isClusterWide);
+    if (isClusterWide) return rivals.length < maxPending.forClusterWide;
+    const own = rivals.filter((other) => other.namespace === namespace);
+    return rivals.length < maxPending.forAllNamespaces && own.length < maxPending.forNamespace;
+  }
+
+  private async act(request: ApiRequest, info: RequestInfo, caller: Caller): Promise<ApiResult> {
+    const { resource, subresource, namespace, name } = info;
+    const type = subresource === '' ? resource : `${resource}/${subresource}`;
+    const action = parseAction(type, namespace, name, await readOptions(request));
+    if (!action.options.dryRun) await this.record(request, info, action);
+    const body = await this.ask('act', { ...caller, ...action }, request);
+    return { type: 'stream', status: 200, headers: { 'content-type': 'application/x-ndjson' }, body, endsOnStop: true };
+  }
+
+  /** Comes before the action, so that none is missing from the history. */
+  private record(request: ApiRequest, { resource, subresource }: RequestInfo, action: Action): Promise<void> {
+    const { type, namespace, name, options } = action;
+    const object = {
+      kind: 'ServerAction',
+      metadata: { namespace, name: name || 'backup' },
+      spec: { type, ...options },
+    };
+    const author = {
+      user: request.user,
+      subresource,
+      manager: managerFromUserAgent(request.header('user-agent') ?? ''),
+    };
+    return this.changes.recordRequest(`/registry/${serversApi.group}/${resource}/`, object, author);
+  }
+
+  private async ask(operation: string, message: Caller, { signal }: ApiRequest): Promise<Readable> {
+    const headers = { 'transfer-encoding': 'chunked' };
+    const wire = { headers, query: '', remoteAddress: undefined, body: Readable.from([JSON.stringify(message)]) };
+    const passage = { method: 'POST', path: `/remote/${operation}`, place: { prefix: '', hosts: [] }, wire, signal };
+    const { status, body } = await forward(passage, await findSupervisor(this.config, null));
+    if (status === 200) return body;
+    const refusal = ((await json(body)) as { message: string }).message;
+    throw status === 400 && operation === 'act' ? badRequest(refusal) : serviceUnavailable(refusal);
+  }
+}
+
+async function readOptions({ body }: ApiRequest): Promise<unknown> {
+  const text = String((await body.bytes()) ?? '{}');
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw badRequest('the body is not JSON');
+  }
+}

@@ -1,0 +1,76 @@
+import { badRequest, genericServerResponse, isDns1123Label, isDns1123Subdomain, isObject } from '#machinery';
+
+export const serversApi = { group: 'servers.nestor.dev', version: 'v1alpha1' } as const;
+
+/** The flags of the commands. */
+export interface ActionOptions {
+  readonly dryRun?: boolean;
+  readonly overwrite?: boolean;
+  readonly as?: string;
+  readonly to?: string;
+  readonly toNode?: string;
+  readonly snapshot?: string;
+  readonly volume?: string;
+  readonly namespace?: string;
+  readonly claim?: string;
+  readonly node?: string;
+}
+
+/** The options that each action takes. Its name is the resource that RBAC must allow the user to create. */
+export const actionOptions = {
+  backups: [],
+  'backups/restore': ['namespace', 'claim', 'node', 'as', 'toNode', 'overwrite', 'dryRun'],
+  'volumes/snapshot': ['as'],
+  'volumes/delete-snapshot': ['snapshot'],
+  'volumes/restore': ['snapshot', 'as'],
+  'volumes/rollback': ['snapshot', 'dryRun'],
+  'volumes/promote': ['to', 'dryRun'],
+  'volumes/accept-loss': [],
+  'volumes/undelete': ['volume', 'as', 'dryRun'],
+} as const satisfies Record<string, readonly (keyof ActionOptions)[]>;
+
+export interface Action {
+  readonly type: keyof typeof actionOptions;
+  /** Empty for backups. */
+  readonly namespace: string;
+  /** The claim or the backup. Empty for a new backup. */
+  readonly name: string;
+  readonly options: ActionOptions;
+}
+
+/** What a gateway tells its supervisor about a request that it has authorized. */
+export interface Caller {
+  readonly user: string;
+  readonly namespace: string;
+  /** The user may do the same in all namespaces. */
+  readonly isClusterWide: boolean;
+}
+
+const MAX_TEXT = 400;
+
+/** @throws NotFound for an unknown action, BadRequest for an invalid name or option */
+export function parseAction(type: string, namespace: string, name: string, options: unknown): Action {
+  const isForVolume = type.startsWith('volumes/');
+  if (!isActionType(type) || isForVolume === (namespace === '') || (type === 'backups') !== (name === ''))
+    throw genericServerResponse(404);
+  if (isForVolume && isDns1123Label(namespace).length + isDns1123Subdomain(name).length > 0)
+    throw badRequest(`${JSON.stringify(`${namespace}/${name}`)} is not the name of a claim`);
+  if (!isObject(options)) throw badRequest('the body must be a JSON object');
+  const known: readonly string[] = actionOptions[type];
+  for (const [key, value] of Object.entries(options)) {
+    if (!known.includes(key)) throw badRequest(`${type} has no option ${JSON.stringify(key)}`);
+    if (key === 'dryRun' || key === 'overwrite') {
+      if (typeof value !== 'boolean') throw badRequest(`${key} must be true or false`);
+    } else if (typeof value !== 'string' || value === '' || value.length > MAX_TEXT)
+      throw badRequest(`${key} must be a string of 1 to ${MAX_TEXT} characters`);
+  }
+  const missing = known.find((key) => !(key in options) && (key === 'snapshot' || type === 'volumes/restore'));
+  if (missing !== undefined) throw badRequest(`${type} needs the option ${missing}`);
+  const { as = '' }: ActionOptions = options;
+  if (isForVolume && as.includes('/')) throw badRequest('as must be a name without a namespace');
+  return { type, namespace, name, options };
+}
+
+function isActionType(text: string): text is Action['type'] {
+  return Object.hasOwn(actionOptions, text);
+}
