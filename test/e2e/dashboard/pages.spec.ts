@@ -6,6 +6,7 @@ import { eventually } from '../../tools/eventually';
 import { describeWith } from '../../tools/requirements';
 import { violations } from './accessibility';
 import { DashboardLab } from './dashboard';
+import { describeTeamsAndDomains } from './teams-and-domains';
 
 const tooLarge = 'The pod cannot be scheduled: it requests';
 const hostile = '<img src=x onerror="document.title=\'hacked\'">';
@@ -373,4 +374,6 @@ describeWith(['postgres', 'chromium'], 'the pages of the dashboard', () => {
       expect([path, await violations(page)]).toEqual([path, []]);
     }
   });
+
+  describeTeamsAndDomains(() => lab);
 });

@@ -3,6 +3,7 @@ import { eventually } from '../../tools/eventually';
 import { Pebble } from '../../tools/pebble';
 import { describeWith } from '../../tools/requirements';
 import { isLong, seed } from '../../tools/run-settings';
+import { signInFromLaptop } from '../laptop';
 import { ServersLab, START_MS } from '../servers-lab';
 import { carelessActions, composeScript } from './careless-actions';
 
@@ -21,9 +22,12 @@ const refusals = [
   /may not expose port 10250 externally since it is used by kubelet/,
 ];
 
+/** It is within a team's domain. */
+const dashboard = 'admin.blog.example.com';
+
 jest.setTimeout((isLong ? 6 : 2) * START_MS);
 
-describeWith(['nats', 'root', 'nft', 'ip', 'busybox', 'pebble'], 'two teams on one server', () => {
+describeWith(['nats', 'root', 'nft', 'ip', 'busybox', 'pebble', 'postgres'], 'two teams on one server', () => {
   let lab: ServersLab;
   let pebble: Pebble;
   const asMember = (team: string, script: string): string =>
@@ -31,15 +35,21 @@ describeWith(['nats', 'root', 'nft', 'ip', 'busybox', 'pebble'], 'two teams on o
   const member = (team: string, script: string): Promise<string> => lab.sh('host2', asMember(team, script));
   const curl = (host: string): string =>
     `curl -fsS -m 20 --cacert ${pebble.rootFile} --resolve ${host}:443:10.0.0.11 https://${host}/index.html`;
+  const browse = (rest: string, host = 'host2'): Promise<string> =>
+    lab.sh(host, `curl -sS -m 60 --cacert ${pebble.rootFile} ${rest}`);
   const connect = (team: string, address: string): Promise<string> =>
     member(team, `kubectl exec deployment/web -- /bin/busybox nc -w 2 ${address} -e /bin/busybox true`);
 
   beforeAll(async () => {
     lab = await ServersLab.create(2);
     pebble = await Pebble.startInLab(lab);
-    pebble.setNames({ 'shop.example.com': ['10.0.0.11'], 'blog.example.com': ['10.0.0.11'] });
+    const sites = ['shop', 'blog'].flatMap((team) => ['', 'www.', 'm.'].map((start) => `${start}${team}.example.com`));
+    pebble.setNames(Object.fromEntries([...sites, dashboard].map((name) => [name, ['10.0.0.11']])));
     lab.start('host1', 'mkdir /run/ssh; echo ssh >/run/ssh/index.html; exec busybox httpd -f -p 22 -h /run/ssh');
-    await lab.init('host1', `--runtime native --ingress --acme-email ops@example.com ${pebble.flags}`);
+    await lab.init(
+      'host1',
+      `--runtime native --ingress --acme-email ops@example.com ${pebble.flags} --dashboard-domain ${dashboard}`,
+    );
     const shopServices = { db: { volumes: ['data:/data'] }, mail: { ports: ['7000:8080'] } };
     const setUp = async (team: string): Promise<void> => {
       await lab.sh(
@@ -47,20 +57,98 @@ describeWith(['nats', 'root', 'nft', 'ip', 'busybox', 'pebble'], 'two teams on o
         `nestor team add ${team} --domain ${team}.example.com --storage 50Gi; mkdir ${lab.directory}/${team}
          nestor user add ${team} --role edit --namespace ${team} --server https://10.0.0.11:6443 >${lab.directory}/${team}/kubeconfig`,
       );
-      const web = { 'x-nestor': { domain: `${team}.example.com`, port: 8080 } };
+      const site = `${team}.example.com`;
+      const web = { 'x-nestor': { domain: [site, `m.${site}`], redirect_from: `www.${site}`, port: 8080 } };
       await member(
         team,
         `mkdir bin www; cp "$(which busybox)" bin; echo ${team} >www/index.html
+         mkdir www/cgi-bin; printf '#!/bin/busybox sh\\nsize=$(/bin/busybox wc -c); echo "\\r"; echo $size' >www/cgi-bin/size; chmod +x www/cgi-bin/size
          tar -c bin www | nestor image import - local.test/web --context ${team}
          ${composeScript({ web, ...(team === 'shop' && shopServices) })}`,
       );
-      await eventually(() => lab.sh('host2', curl(`${team}.example.com`)), 60_000);
+      for (const host of [site, `m.${site}`, `www.${site}`])
+        await eventually(() => lab.sh('host2', curl(host)), 60_000);
     };
     await Promise.all(['shop', 'blog'].map(setUp));
   });
   afterAll(async () => {
     await pebble?.destroy();
     await lab?.destroy();
+  });
+
+  it('serves each domain of a service, redirects from www, and lets an upload through', async () => {
+    expect(await browse('https://m.shop.example.com')).toBe('shop\n');
+    expect(
+      await browse(`-o /dev/null -w '%{http_code} %{redirect_url}' 'https://www.shop.example.com/a%20b?c=d'`),
+    ).toBe('308 https://shop.example.com/a%20b?c=d');
+    await member('shop', 'head -c 3000000 /dev/zero >photo');
+    expect(await browse(`--data-binary @${lab.directory}/shop/photo https://shop.example.com/cgi-bin/size`)).toBe(
+      '3000000\n',
+    );
+  });
+
+  it.each([
+    [{ domain: ['blog.example.com', 'm.shop.example.com'] }, 'belongs to the team shop'],
+    [{ domain: 'blog.example.com', redirect_from: dashboard }, 'belongs to the dashboard'],
+  ])('refuses %j, and changes nothing', async (keys, cause) => {
+    await eventually(() => browse(`-f https://${dashboard}/healthz`), START_MS);
+    await expect(member('blog', composeScript({ web: { 'x-nestor': { ...keys, port: 8080 } } }))).rejects.toThrow(
+      cause,
+    );
+    expect(await browse('https://m.blog.example.com')).toBe('blog\n');
+  });
+
+  describe("the dashboard's domain", () => {
+    const origin = `https://${dashboard}`;
+    beforeAll(() => eventually(() => browse(`-f ${origin}/healthz`), START_MS));
+
+    it('signs a member in, and passes watches and WebSockets', async () => {
+      const link = await member(
+        'shop',
+        `NODE_EXTRA_CA_CERTS=${pebble.rootFile} timeout 60 nestor dashboard --context shop --url`,
+      );
+      const [page, code] = link.trim().split('#code=');
+      expect(page).toBe(`${origin}/login`);
+      const session = `-H 'Origin: ${origin}' -b ${lab.directory}/cookies -c ${lab.directory}/cookies`;
+      expect(await browse(`${session} --json '{"code":"${code}"}' ${origin}/api/session`)).toContain(
+        'nestor-users:shop',
+      );
+      const upgrade = `--http1.1 -H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Key: ${btoa('0123456789abcdef')}'`;
+      for (const [flags, status] of [
+        ['', 'HTTP/2 200'],
+        [upgrade, 'HTTP/1.1 101'],
+      ]) {
+        const url = `${origin}/kubernetes/api/v1/namespaces/shop/pods?watch=true`;
+        const watch = lab.start('host2', `exec curl -sSiN --cacert ${pebble.rootFile} ${session} ${flags} '${url}'`);
+        await watch.printed(/ADDED/);
+        expect(watch.output).toContain(status);
+        await watch.stop('SIGINT');
+      }
+    });
+
+    it('forwards a port for a laptop that cannot use the domain', async () => {
+      // Its user does not trust Pebble's certificates.
+      expect(await signInFromLaptop(lab, 'host2', await member('shop', 'cat kubeconfig'))).toContain(
+        'nestor-users:shop',
+      );
+    });
+
+    it("limits failed sign-ins by the browser's address, which only the ingress may report", async () => {
+      await lab.sh('host2', 'ip address add 10.0.0.99/32 dev lo');
+      const attempt = (flags: string) =>
+        browse(`${flags} -o /dev/null -w '%{http_code}' --json '{"code":"wrong"}' ${origin}/api/session`);
+      for (let count = 0; count < 10; count++) expect(await attempt('--interface 10.0.0.99')).toBe('401');
+      expect(await attempt(`--interface 10.0.0.99 -H 'X-Real-IP: 10.0.0.98'`)).toBe('429');
+      expect(await attempt('')).toBe('401');
+      await expect(browse('-k https://10.0.0.11:10262/healthz')).rejects.toThrow(/curl: \((35|52|55|56)\)/);
+    });
+
+    it.each([
+      ['shop.example.com', 'shop/web-domain serves shop.example.com'],
+      [origin, 'must be a domain'],
+    ])('cannot become %s', async (domain, cause) => {
+      await expect(lab.sh('host1', `nestor server config set dashboardDomain=${domain}`)).rejects.toThrow(cause);
+    });
   });
 
   it("keeps a team's database from the other team, even if a member allows all traffic", async () => {
