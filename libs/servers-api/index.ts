@@ -1,4 +1,3 @@
 /** The API through which servers report and act. See README.md. */
 export type * from './src/messages';
 export { type Action, type ActionOptions, actionOptions, type Caller, parseAction, serversApi } from './src/actions';
-export { ServersClient } from './src/servers-client';

@@ -120,7 +120,8 @@ it('keeps the images and the store trio of the default directory reachable', asy
 it('uses another machine only with --context, and only for commands that can', async () => {
   createClusters(['dev'], 'prod');
   expect(await selectedBy('image ls --context prod')).toBe('remote');
-  await expect(selectedBy('status --context prod')).rejects.toThrow('not for a cluster on this machine');
+  expect(await selectedBy('status --context prod')).toBe('remote');
+  await expect(selectedBy('kubeconfig --context prod')).rejects.toThrow('not for a cluster on this machine');
   await expect(selectedBy('status --context dev --name dev')).rejects.toThrow('give only one of them');
 });
 

@@ -1,13 +1,7 @@
 import { type AdministratorOptions, readCredentials } from '#cluster';
 import { hasReason, UserError } from '#machinery';
-import {
-  type Action,
-  type ActionOptions,
-  ServersClient,
-  type Snapshot,
-  type UnclaimedData,
-  type VolumeList,
-} from '#servers-api';
+import { type Action, type ActionOptions, type Snapshot, type UnclaimedData, type VolumeList } from '#servers-api';
+import { ServersClient } from '#servers-api/client';
 import { type Dialog } from '#terminal';
 import { type VolumeSummary } from '#volumes/replicated';
 import { parseClaim } from '../volume-objects/claim-name';

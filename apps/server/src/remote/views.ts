@@ -73,8 +73,8 @@ export function describeVolumes(facts: ClaimFacts, reports: DiskReports, now: nu
 /** Whether the members of a namespace may see data without a claim, and bring it back. */
 export function isOwnData({ claim, kind, state, deletedAt, usedAt }: UnclaimedData, scope: Scope): boolean {
   if (!claim?.startsWith(`${scope.namespace}/`)) return false;
-  // A node that was down notes the deletion of a local volume late.
-  const existedAt = kind === 'replicated' && deletedAt !== undefined ? Date.parse(deletedAt) : usedAt;
+  // A node that was down notes the deletion of a local volume late. A released volume has no time of deletion.
+  const existedAt = kind === 'local' ? usedAt : Date.parse(deletedAt ?? '');
   return state === 'adopting' || existedAt >= scope.since;
 }
 

@@ -5,9 +5,8 @@ import { type ClusterAccess, streamOptionsOf } from '#client';
 import { messageOfResponse } from '#client/streams';
 import { streamLines } from '#host';
 import { errorMessage, scaleTimeout, terminalText, UserError } from '#machinery';
+import { type Action, actionOptions, type Progress, serversApi } from '#servers-api';
 import { type Dialog } from '#terminal';
-import { type Action, actionOptions, serversApi } from './actions';
-import { type Progress } from './messages';
 
 const SILENCE_MS = scaleTimeout(60_000);
 
