@@ -4,7 +4,7 @@ import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common'
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { asAdministrator, type ServerAddress } from '#cluster';
-import { errorMessage, hasReason, ignoring, unlessAborted } from '#machinery';
+import { errorMessage, hasReason, ignoring, unlessAborted, UserError } from '#machinery';
 import { type Logger } from '#telemetry';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER, type StatusSection } from '../machine/local-server';
@@ -60,9 +60,9 @@ export class DashboardDomain implements OnApplicationBootstrap {
         if (dashboardDomain === undefined) return;
       } catch (error) {
         this.logger.debug({ err: error }, "cannot update the route of the dashboard's domain");
-        // An API that is down is a problem of its own.
-        if (hasReason(error, 'Forbidden') || hasReason(error, 'Invalid'))
-          this.problems = [`dashboardDomain has no effect: ${errorMessage(error)}`];
+        // A UserError means that the API is down, which is a problem of its own.
+        if (hasReason(error, 'Forbidden') || (this.wasHost && !(error instanceof UserError)))
+          this.problems = [`cannot update the route of dashboardDomain: ${errorMessage(error)}`];
       }
       await this.lifetime.pause(PASS_MS);
     }

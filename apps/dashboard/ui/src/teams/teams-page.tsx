@@ -21,7 +21,7 @@ const messages = defineMessages({
     namespace: 'Namespace',
     domains: 'Domains',
     members: 'Members',
-    noMembers: 'None visible. Seeing members needs the role admin.',
+    noMembers: 'Seeing members needs the role admin.',
     quota: 'Usage and quota',
     all: 'All limits',
   },
@@ -33,7 +33,7 @@ const messages = defineMessages({
     namespace: '命名空间',
     domains: '域名',
     members: '成员',
-    noMembers: '没有可见的成员。查看成员需要 admin 角色。',
+    noMembers: '查看成员需要 admin 角色。',
     quota: '用量和配额',
     all: '全部限额',
   },
@@ -51,6 +51,7 @@ async function loadTeams(cluster: Cluster, signal: AbortSignal) {
       unlessHidden,
     ),
   ]);
+  const seesMembers = cluster.ownNamespaces.length === 0 && bindings.length > 0;
   const rows = namespaces.filter(teamOf).map((namespace) => {
     const { name = '', annotations } = namespace.metadata;
     const isInside = ({ metadata }: KubernetesObject) => metadata.namespace === name;
@@ -63,7 +64,13 @@ async function loadTeams(cluster: Cluster, signal: AbortSignal) {
           .map((one) => `${one.name} (${roleRef.name})`),
       );
     const domains = annotations?.['nestor.dev/domains']?.replaceAll(',', ', ');
-    return { name, team: teamOf(namespace) ?? '', domains, members, quotas: quotas.filter(isInside) };
+    return {
+      name,
+      team: teamOf(namespace) ?? '',
+      domains,
+      members: members.join(', ') || (seesMembers && '–'),
+      quotas: quotas.filter(isInside),
+    };
   });
   return rows.sort((a, b) => a.team.localeCompare(b.team));
 }
@@ -87,7 +94,7 @@ export function TeamsPage() {
               [t.team, ({ team }) => <strong>{team}</strong>],
               [t.namespace, ({ name }) => <Link to={objectPath({ resource: 'namespaces', name })}>{name}</Link>],
               [t.domains, ({ domains }) => domains],
-              [t.members, ({ members }) => members.join(', ') || <span className="muted">{t.noMembers}</span>],
+              [t.members, ({ members }) => members || <span className="muted">{t.noMembers}</span>],
               [t.quota, ({ quotas }) => quotas.map((quota) => <QuotaUsage key={quota.metadata.name} {...quota} />)],
             ]}
           />
