@@ -20,22 +20,14 @@ export function wrongSelectorFinding({ view, workloads }: Context, service: Of<'
   if (selected.some((workload) => isNamesake(workload) || hasTarget(workload))) return undefined;
   const others = view.within('Service', namespace).filter((other) => other !== service);
   const served = new Set(others.flatMap(({ spec }) => workloads.selectedBy(namespace, spec?.selector)));
-  const lacksService = (workload: Workload): boolean =>
-    !served.has(workload) && selected.every((one) => served.has(one));
+  const lacksService = (one: Workload): boolean => !served.has(one) && selected.every((other) => served.has(other));
   // One sign alone may be chance: many programs use the same port.
-  const meant = workloads
-    .hintCandidates(namespace)
-    .filter(
-      (workload) =>
-        !isBatch(workload) && [isNamesake, hasTarget, lacksService].filter((sign) => sign(workload)).length > 1,
-    );
+  const countSigns = (one: Workload) => [isNamesake, hasTarget, lacksService].filter((sign) => sign(one)).length;
+  const meant = workloads.hintCandidates(namespace).filter((one) => !isBatch(one) && countSigns(one) > 1);
   const intended = meant.find(isNamesake) ?? meant[0];
   if (intended === undefined) return undefined;
   const params = { selected: selected.map(({ ref }) => formatRef(ref)).join(', '), intended: formatRef(intended.ref) };
   const evidence = quote('spec', `${params.intended}: ${formatLabels(intended.labels)}`);
-  return finding('selector-of-other-workload', refOf(service), params, {
-    field: ['spec', 'selector'],
-    evidence,
-    affected: [intended.ref],
-  });
+  const details = { field: ['spec', 'selector'], evidence, affected: [intended.ref] };
+  return finding('selector-of-other-workload', refOf(service), params, details);
 }

@@ -4,7 +4,6 @@ import { type Context, type Finding, type Problem, problem } from '../finding';
 import { hintsFor, nearName } from '../near-names';
 import { wordsOf } from '../settings';
 import { type Of } from '../snapshot';
-import { type Workload } from '../workloads';
 import { type ContainerInPod } from './container-in-pod';
 
 type Binding = Of<'RoleBinding'> | Of<'ClusterRoleBinding'>;
@@ -63,20 +62,14 @@ function grants(view: ClusterView, binding: Binding, verb: string, resource: str
   return (role?.rules ?? []).some(({ verbs, resources }) => covers(verbs, verb) && covers(resources, resource));
 }
 
-/** Whether a binding gives the workload's ServiceAccount a permission in its namespace. */
-export function isAllowed(view: ClusterView, { namespace, spec }: Workload, verb: string, resource: string): boolean {
-  return accountsWith(view, namespace, verb, resource).includes(spec.serviceAccountName ?? 'default');
-}
-
 /** A ServiceAccount that has a permission, and that no pod uses. It was probably created for the pod that lacks the permission. */
 function unusedAccountWith(view: ClusterView, namespace: string, verb: string, resource: string): string | undefined {
   const used = new Set(view.within('Pod', namespace).map(({ spec }) => spec?.serviceAccountName ?? 'default'));
-  return accountsWith(view, namespace, verb, resource).find(
-    (name) => !used.has(name) && !view.isMissing('ServiceAccount', namespace, name),
-  );
+  const accounts = accountsWith(view, namespace, verb, resource);
+  return accounts.find((name) => !used.has(name) && !view.isMissing('ServiceAccount', namespace, name));
 }
 
-function accountsWith(view: ClusterView, namespace: string, verb: string, resource: string): string[] {
+export function accountsWith(view: ClusterView, namespace: string, verb: string, resource: string): string[] {
   return [...view.within('RoleBinding', namespace), ...view.all('ClusterRoleBinding')]
     .filter((binding) => !nameOf(binding).startsWith('system:') && grants(view, binding, verb, resource))
     .flatMap(({ subjects = [] }) => subjects)

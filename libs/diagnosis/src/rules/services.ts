@@ -15,7 +15,7 @@ import {
 import { type Of } from '../snapshot';
 import { hasLabels, isBatch, type Workload } from '../workloads';
 import { wrongSelectorFinding } from '../wrong-selector';
-import { isAllowed } from './rbac';
+import { accountsWith } from './rbac';
 
 /** Clouds need a few minutes for a load balancer. */
 const loadBalancerSeconds = 300;
@@ -128,14 +128,14 @@ function* unmatchedSelector({ view, workloads }: Context, service: Of<'Service'>
 }
 
 /** The leaders of Vault and Patroni add a label to their own pod, which a Service selects. */
-function mayLabelItself(view: ClusterView, workload: Workload, selector: Labels): boolean {
-  const { labels } = workload;
+function mayLabelItself(view: ClusterView, { namespace, labels, spec }: Workload, selector: Labels): boolean {
+  const podEditors = ['patch', 'update'].flatMap((verb) => accountsWith(view, namespace, verb, 'pods'));
   const keys = Object.keys(selector);
   const unused = Object.keys(labels).filter((key) => !keys.includes(key));
   return (
     keys.some((key) => key in labels) &&
     keys.every((key) => (key in labels ? labels[key] === selector[key] : nearName(key, unused) === undefined)) &&
-    ['patch', 'update'].some((verb) => isAllowed(view, workload, verb, 'pods'))
+    podEditors.includes(spec.serviceAccountName ?? 'default')
   );
 }
 

@@ -43,15 +43,14 @@ const credentialName = /PASS|PWD|TOKEN|AUTH|USER|SECRET|API_KEY/i;
 export function loginProblem(line: string, subject: ContainerInPod, view: ClusterView): Problem | undefined {
   if (!refusedLogin.test(line)) return undefined;
   const { container, field } = subject;
-  const reference = findUnexpandedCredential(view, subject);
-  if (reference !== undefined)
-    return problem('variable-unexpanded', { container: container.name, reference }, { field: [...field, 'env'] });
   const sources = (container.env ?? []).flatMap(({ name, valueFrom }) => {
     const secret = valueFrom?.secretKeyRef;
     if (secret !== undefined) return `${name} is key ${secret.key} of Secret ${secret.name}`;
     return credentialName.test(name) ? `${name} is set in the manifest` : [];
   });
   const details = { field: [...field, 'env'], evidence: quote('spec', ...sources.slice(0, 3)) };
+  const reference = findUnexpandedCredential(view, subject);
+  if (reference !== undefined) return problem('variable-unexpanded', { container: container.name, reference }, details);
   return lineBreakProblem(subject, view) ?? problem('login-refused', { container: container.name }, details);
 }
 

@@ -91,12 +91,10 @@ function warnOfHelmRollback(table: ResourceTable, images: ServedResource, reques
     .flatMap((kind) => cachedObjects<Deployment>(table.require(kind), request.namespace))
     .filter(({ metadata }) => metadata?.annotations?.['meta.helm.sh/release-name'] === name)
     .flatMap(({ spec }) => imageNamesOf(spec?.template.spec));
-  for (const { spec } of cachedObjects<UploadedImage>(images, request.namespace)) {
+  const advice = 'use kubectl rollout undo --to-revision, or a new tag for each release';
+  for (const { spec } of cachedObjects<UploadedImage>(images, request.namespace))
     if (spec.versions.length > 1 && used.includes(spec.image))
-      request.warn(
-        `helm rollback does not bring back an earlier upload of ${spec.image}; use kubectl rollout undo --to-revision, or a new tag for each release`,
-      );
-  }
+      request.warn(`helm rollback does not bring back an earlier upload of ${spec.image}; ${advice}`);
 }
 
 function formatPins(pins: Pins): string {
