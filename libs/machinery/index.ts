@@ -54,6 +54,7 @@ export {
   beingDeleted,
   conflict,
   expired,
+  failure,
   forbidden,
   generateNameConflict,
   genericServerResponse,
@@ -93,7 +94,7 @@ export {
 } from './src/json-tree';
 export { JsonSyntaxError } from './src/json-reader';
 export { decodeFrozenJson, decodeJson, encodeJson, type ParsedText } from './src/json-text';
-export { parseJson } from './src/parse-json';
+export { parseJson, tryParseJson } from './src/parse-json';
 export { freezeShared } from './src/frozen-json';
 export {
   formatGroupKind,

@@ -1,4 +1,4 @@
-import { ApiError, type Clock, type Status, delay, genericServerResponse } from '#machinery';
+import { ApiError, type Clock, failure, type Status, delay, genericServerResponse } from '#machinery';
 import { type RawCall } from './object-client';
 import { type Body, type Transport, TransportError } from './transport';
 
@@ -65,17 +65,9 @@ export function toApiError(code: number, body: Body): ApiError {
   // The API responds with text if it does not know the path. Clients report that like an unknown object, as client-go.
   if (code === 404) return genericServerResponse(404);
   const message = typeof body === 'string' && body !== '' ? body.slice(0, 1024) : `the server returned ${code}`;
-  return new ApiError({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message, code });
+  return failure(code, '', message);
 }
 
 function unavailable(message: string, isUnsent: boolean): ApiError {
-  return new ApiError({
-    kind: 'Status',
-    apiVersion: 'v1',
-    metadata: {},
-    status: 'Failure',
-    message,
-    reason: isUnsent ? 'ServiceUnavailable' : 'Timeout',
-    code: isUnsent ? 503 : 504,
-  });
+  return isUnsent ? failure(503, 'ServiceUnavailable', message) : failure(504, 'Timeout', message);
 }

@@ -1,4 +1,4 @@
-import { type DeepReadonly, isSameList, type KubernetesObject, type Stored, keyOf } from '#machinery';
+import { type DeepReadonly, getOrCreate, isSameList, type KubernetesObject, type Stored, keyOf } from '#machinery';
 import { type InformerHandler, type Lister, type Selection } from './informer';
 
 export type CacheChange<T> =
@@ -117,7 +117,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
 
   private put(key: string, object: Stored<T>, old: Stored<T> | undefined): void {
     this.objects.set(key, object);
-    bucketOf(this.namespaces, object.metadata.namespace ?? '').set(key, object);
+    getOrCreate(this.namespaces, object.metadata.namespace ?? '', () => new Map()).set(key, object);
     for (const index of this.indexes.values()) {
       const values = index.values(object);
       // Most updates keep their values. Deleting and adding entries would make the maps grow and rehash.
@@ -152,9 +152,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
   private handlersOf({ index: name, value }: Selection): Set<InformerHandler<T>> {
     const index = this.indexes.get(name);
     if (index === undefined) throw new Error(`no index ${name}`);
-    const known = index.handlers.get(value) ?? new Set();
-    index.handlers.set(value, known);
-    return known;
+    return getOrCreate(index.handlers, value, () => new Set());
   }
 
   private call(notify: () => void): void {
@@ -178,14 +176,8 @@ function isSameVersion(a: DeepReadonly<KubernetesObject>, b: DeepReadonly<Kubern
   return version !== undefined && version === b.metadata?.resourceVersion && a.metadata?.uid === b.metadata.uid;
 }
 
-function bucketOf<V>(buckets: Map<string, Map<string, V>>, value: string): Map<string, V> {
-  let bucket = buckets.get(value);
-  if (bucket === undefined) buckets.set(value, (bucket = new Map<string, V>()));
-  return bucket;
-}
-
 function insert<T>(index: Index<T>, key: string, object: Stored<T>, values: readonly string[]): void {
-  for (const value of values) bucketOf(index.buckets, value).set(key, object);
+  for (const value of values) getOrCreate(index.buckets, value, () => new Map()).set(key, object);
 }
 
 function withdraw<T>(index: Index<T>, key: string, values: readonly string[]): void {

@@ -10,7 +10,7 @@ import { ApiError, type StatusDetails, type StatusReason } from './status';
  * returns an error for the caller to throw.
  */
 
-function failure(code: number, reason: StatusReason, message: string, details?: StatusDetails): ApiError {
+export function failure(code: number, reason: StatusReason, message: string, details?: StatusDetails): ApiError {
   return new ApiError({
     kind: 'Status',
     apiVersion: 'v1',
@@ -97,9 +97,9 @@ export function forbidden(resource: GroupResource, name: string, cause: string):
   return failure(403, 'Forbidden', message, resourceDetails(resource, name));
 }
 
-/** 401. The default message gives no details that would help to guess credentials. */
-export function unauthorized(message = 'Unauthorized'): ApiError {
-  return failure(401, 'Unauthorized', message);
+/** 401. The message gives no details that would help to guess credentials. */
+export function unauthorized(): ApiError {
+  return failure(401, 'Unauthorized', 'Unauthorized');
 }
 
 /** 405 for a verb that the resource does not support: `update is not supported on resources of kind "pods"`. */

@@ -29,6 +29,15 @@ export function parseJson(text: string): ParsedText {
   return { value: valueOfNode(nodes), ...(hasDuplicates ? { nodes } : {}) };
 }
 
+/** `JSON.parse`, but undefined for invalid JSON. */
+export function tryParseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
 /** Refuses a text before `JSON.parse` spends time and memory on it. Leaves syntax errors to the parser. */
 function checkLimits(text: string): void {
   /** The objects and lists around the position. */

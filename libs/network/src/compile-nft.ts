@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { getOrCreate } from '#machinery';
+import { getOrCreate, joinHostPort } from '#machinery';
 import { machineChains, type MachineGuard, machineHooks } from './machine-guard';
 import { inFamily } from './nft-family';
 import { type NftChain, type NftSet, type NftTable } from './nft-table';
@@ -214,12 +214,12 @@ function balance(table: ServicePart, rule: ServicePortRule, backends: readonly B
   if (affinitySeconds === undefined) {
     const [only] = backends;
     if (backends.length === 1 && only !== undefined) {
-      return [`meta l4proto ${protocol} dnat ip to ${socketOf(only)}`];
+      return [`meta l4proto ${protocol} dnat ip to ${joinHostPort(only.ip, only.port)}`];
     }
     const targets = backends.map(({ ip, port }, i) => `${i} : ${ip} . ${port}`).join(', ');
     return [
       `meta l4proto ${protocol} dnat ip addr . port to numgen random mod ${backends.length} map { ${targets} }`,
-      ...backends.slice(0, 1).map((backend) => `meta l4proto ${protocol} dnat ip to ${socketOf(backend)}`),
+      ...backends.slice(0, 1).map(({ ip, port }) => `meta l4proto ${protocol} dnat ip to ${joinHostPort(ip, port)}`),
     ];
   }
   const chains = backends.map((backend) => {
@@ -227,7 +227,7 @@ function balance(table: ServicePart, rule: ServicePortRule, backends: readonly B
     table.set(`affinity-${id}`, `type ipv4_addr; flags dynamic,timeout; timeout ${affinitySeconds}s;`);
     table.chain(`endpoint-${id}`, [
       `update @affinity-${id} { ip saddr }`,
-      `meta l4proto ${protocol} dnat ip to ${socketOf(backend)}`,
+      `meta l4proto ${protocol} dnat ip to ${joinHostPort(backend.ip, backend.port)}`,
     ]);
     return id;
   });
@@ -237,10 +237,6 @@ function balance(table: ServicePart, rule: ServicePortRule, backends: readonly B
     `numgen random mod ${chains.length} vmap { ${choices} }`,
     ...chains.slice(0, 1).map((id) => `goto endpoint-${id}`),
   ];
-}
-
-function socketOf({ ip, port }: Backend): string {
-  return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`;
 }
 
 function refusal(decision: Decision): string {

@@ -140,9 +140,7 @@ export class ComponentDependencies {
 
   private recorder(user: string, agent: string, component: string): EventRecorder {
     const key = `${user} ${component}`;
-    const recorder = this.recorders.get(key) ?? createEventRecorder(this.writerOptions(user, agent, component));
-    this.recorders.set(key, recorder);
-    return recorder;
+    return getOrCreate(this.recorders, key, () => createEventRecorder(this.writerOptions(user, agent, component)));
   }
 
   private actionRecorder(user: string, agent: string, component: string): ActionRecorder {

@@ -1,5 +1,6 @@
 import { STATUS_CODES } from 'node:http';
 import { type HttpResponse } from '#http';
+import { tryParseJson } from '#machinery';
 
 /** The value of one series. */
 export interface Sample {
@@ -44,9 +45,5 @@ export function readResponse({ status, text }: HttpResponse): readonly Sample[] 
 
 /** Returns an empty response for invalid JSON, such as the error page of a proxy. */
 function parse(text: string): QueryResponse {
-  try {
-    return (JSON.parse(text) ?? {}) as QueryResponse;
-  } catch {
-    return {};
-  }
+  return tryParseJson(text) ?? {};
 }

@@ -1,5 +1,5 @@
 import { type Ingress, type IngressClass } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { compareText, type DeepReadonly } from '#machinery';
 
 /** What an IngressClass names as its controller, so that its Ingresses are served here. */
 export const controllerName = 'nestor.dev/ingress';
@@ -38,6 +38,5 @@ interface Aged {
 export function byAge(a: Aged, b: Aged): number {
   const keyOf = ({ metadata }: Aged): string =>
     `${metadata?.creationTimestamp ?? ''} ${metadata?.namespace ?? ''}/${metadata?.name ?? ''}`;
-  const [first, second] = [keyOf(a), keyOf(b)];
-  return first < second ? -1 : first > second ? 1 : 0;
+  return compareText(keyOf(a), keyOf(b));
 }

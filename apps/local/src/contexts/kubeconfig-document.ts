@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, isMap, isScalar, isSeq, parseDocument, type YAMLMap } from 'yaml';
-import { UserError } from '#machinery';
+import { tryParseJson, UserError } from '#machinery';
 import { formatYamlDocument } from '#yaml-printer';
 
 /** The lists of a kubeconfig, with the key under which an entry has its content. */
@@ -219,9 +219,5 @@ function isEmpty(value: unknown): boolean {
 }
 
 function isJsonObject(text: string): boolean {
-  try {
-    return typeof JSON.parse(text) === 'object';
-  } catch {
-    return false;
-  }
+  return typeof tryParseJson(text) === 'object';
 }

@@ -1,14 +1,9 @@
+import { tryParseJson } from '#machinery';
+
 /** The fields of a line that is a JSON object. Undefined for other lines. */
 export function fieldsOf(text: string): Readonly<Record<string, unknown>> | undefined {
   if (!/^\s*\{/.test(text)) return undefined;
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null && !Array.isArray(value)
-      ? (value as Record<string, unknown>)
-      : undefined;
-  } catch {
-    return undefined;
-  }
+  return tryParseJson(text) as Record<string, unknown> | undefined;
 }
 
 /** The value at a path such as `http.status`, which may also be the name of a field. */

@@ -1,4 +1,4 @@
-import { type EnvVar, type EnvVarSource, type FileKeySelector, type Service } from '#api';
+import { type EnvVarSource, type FileKeySelector, type Service } from '#api';
 import { type DeepReadonly, errorMessage, isRelaxedEnvVarName } from '#machinery';
 import { type ObjectReader } from '../node/object-reader';
 import { type Allocatable, fieldValue, type PodAddresses, resourceValue } from '../pod-model/downward';
@@ -35,7 +35,10 @@ export async function environmentOf(
   const services = serviceEnvironment([...linked, ...master]);
   const env = await fromSources(namespace, container, sources);
   for (const variable of container.env ?? []) {
-    const value = await valueOf(pod, container, variable, sources, (name) => env.get(name) ?? services.get(name));
+    const value =
+      variable.valueFrom === undefined
+        ? expand(variable.value ?? '', (name) => env.get(name) ?? services.get(name))
+        : await fromReference(pod, container, variable.valueFrom, sources);
     if (value !== undefined) env.set(variable.name, value);
   }
   for (const [name, value] of services) if (!env.has(name)) env.set(name, value);
@@ -51,34 +54,18 @@ async function fromSources(
   for (const { prefix = '', configMapRef, secretRef } of container.envFrom ?? []) {
     const reference = configMapRef ?? secretRef;
     const name = reference?.name ?? '';
-    const data =
-      configMapRef === undefined
-        ? decodeAll((await objects.secret(namespace, name))?.data)
-        : (await objects.configMap(namespace, name))?.data;
-    const exists =
-      configMapRef === undefined
-        ? (await objects.secret(namespace, name)) !== undefined
-        : (await objects.configMap(namespace, name)) !== undefined;
-    if (!exists && reference?.optional !== true) {
+    const source = await (configMapRef === undefined
+      ? objects.secret(namespace, name)
+      : objects.configMap(namespace, name));
+    if (source === undefined && reference?.optional !== true) {
       throw configError(`${configMapRef === undefined ? 'secret' : 'configmap'} "${name}" not found`);
     }
+    const data = configMapRef === undefined ? decodeAll(source?.data) : source?.data;
     for (const [key, value] of Object.entries(data ?? {})) {
       if (isRelaxedEnvVarName(prefix + key).length === 0) env.set(prefix + key, value);
     }
   }
   return env;
-}
-
-async function valueOf(
-  pod: PodObject,
-  container: ContainerSpec,
-  variable: DeepReadonly<EnvVar>,
-  sources: EnvironmentSources,
-  lookup: (name: string) => string | undefined,
-): Promise<string | undefined> {
-  const { value = '', valueFrom } = variable;
-  if (valueFrom === undefined) return expand(value, lookup);
-  return fromReference(pod, container, valueFrom, sources);
 }
 
 async function fromReference(

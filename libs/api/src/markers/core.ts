@@ -1,6 +1,18 @@
 // Markers for the core group. See ./markers for the notation.
 import { type PackageMarkers } from './markers';
 
+const container = {
+  args: 'atomic',
+  command: 'atomic',
+  env: 'map(name) merge(name)',
+  envFrom: 'atomic',
+  ports: 'map(containerPort protocol) merge(containerPort)',
+  resizePolicy: 'atomic',
+  restartPolicyRules: 'atomic',
+  volumeDevices: 'map(devicePath) merge(devicePath)',
+  volumeMounts: 'map(mountPath) merge(mountPath)',
+};
+
 export const coreMarkers: PackageMarkers = {
   'io.k8s.api.core.v1': {
     AzureDiskVolumeSource: {
@@ -17,17 +29,7 @@ export const coreMarkers: PackageMarkers = {
     ConfigMapKeySelector: { '*': 'atomic', name: 'default("")' },
     ConfigMapProjection: { items: 'atomic', name: 'default("")' },
     ConfigMapVolumeSource: { items: 'atomic', name: 'default("")' },
-    Container: {
-      args: 'atomic',
-      command: 'atomic',
-      env: 'map(name) merge(name)',
-      envFrom: 'atomic',
-      ports: 'map(containerPort protocol) merge(containerPort)',
-      resizePolicy: 'atomic',
-      restartPolicyRules: 'atomic',
-      volumeDevices: 'map(devicePath) merge(devicePath)',
-      volumeMounts: 'map(mountPath) merge(mountPath)',
-    },
+    Container: container,
     ContainerImage: { names: 'atomic' },
     ContainerPort: { protocol: 'default("TCP")' },
     ContainerRestartRuleOnExitCodes: { values: 'set' },
@@ -43,17 +45,7 @@ export const coreMarkers: PackageMarkers = {
     EndpointPort: { '*': 'atomic' },
     EndpointSubset: { addresses: 'atomic', notReadyAddresses: 'atomic', ports: 'atomic' },
     Endpoints: { subsets: 'atomic' },
-    EphemeralContainer: {
-      args: 'atomic',
-      command: 'atomic',
-      env: 'map(name) merge(name)',
-      envFrom: 'atomic',
-      ports: 'map(containerPort protocol) merge(containerPort)',
-      resizePolicy: 'atomic',
-      restartPolicyRules: 'atomic',
-      volumeDevices: 'map(devicePath) merge(devicePath)',
-      volumeMounts: 'map(mountPath) merge(mountPath)',
-    },
+    EphemeralContainer: container,
     ExecAction: { command: 'atomic' },
     FCVolumeSource: { targetWWNs: 'atomic', wwids: 'atomic' },
     FileKeySelector: { '*': 'atomic' },

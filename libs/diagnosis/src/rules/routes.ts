@@ -266,8 +266,7 @@ function* conflicts(view: ClusterView): Iterable<Finding> {
       if (host === undefined || path === undefined) continue;
       const own = { ingress: `${namespace}/${nameOf(ingress)}`, backend: `${namespace}/${service}` };
       const key = `${classOf(ingress)} ${host} ${path.type} ${path.value}`;
-      const first = served.get(key) ?? own;
-      served.set(key, first);
+      const first = getOrCreate(served, key, () => own);
       if (first.ingress === own.ingress || first.backend === own.backend) continue;
       yield {
         ...problem('route-conflict', { other: first.ingress, route: host + path.value }, { field }),

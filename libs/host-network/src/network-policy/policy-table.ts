@@ -134,11 +134,7 @@ export class CompiledPolicies {
   }
 
   private empty({ kind, declaration: text }: Omit<NftSet, 'elements'>, elements = new Map<string, string>()) {
-    let declaration = this.declarations.get(text);
-    if (declaration === undefined) {
-      [declaration = text] = this.inOwnFamily([text]);
-      this.declarations.set(text, declaration);
-    }
+    const declaration = getOrCreate(this.declarations, text, () => this.inOwnFamily([text])[0] ?? text);
     return { kind, declaration, elements };
   }
 

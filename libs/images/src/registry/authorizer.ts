@@ -140,12 +140,9 @@ function lifetimeOf({ expires_in: lifetime, issued_at: issuedAt }: Record<string
 }
 
 function realmOf(realm: string | undefined, { allowsPlain, base }: Endpoint): URL {
-  let url: URL;
-  try {
-    url = new URL(realm ?? '');
-  } catch {
+  if (!URL.canParse(realm ?? ''))
     throw new ContentError(`${base} names an invalid URL as its token server: "${realm ?? ''}"`);
-  }
+  const url = new URL(realm ?? '');
   if (url.protocol === 'https:' || (url.protocol === 'http:' && allowsPlain)) return url;
   throw new ContentError(`${base} names a token server without HTTPS: ${url.origin}`);
 }

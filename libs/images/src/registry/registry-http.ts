@@ -161,12 +161,8 @@ export function messageOf(error: unknown): string {
 }
 
 function next(from: URL, location: string, endpoint: Endpoint): URL {
-  let target: URL;
-  try {
-    target = new URL(location, from);
-  } catch {
-    throw new ContentError(`${displayUrl(from)} redirects to an invalid URL`);
-  }
+  if (!URL.canParse(location, from.href)) throw new ContentError(`${displayUrl(from)} redirects to an invalid URL`);
+  const target = new URL(location, from);
   const isAllowed = target.protocol === 'https:' || (target.protocol === 'http:' && endpoint.allowsPlain);
   if (!isAllowed) throw new ContentError(`${displayUrl(from)} redirects to ${displayUrl(target)}, which is not secure`);
   return target;

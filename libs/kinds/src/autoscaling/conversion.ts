@@ -5,7 +5,7 @@ import {
   type V2MetricSpec,
   type V2MetricStatus,
 } from '#api';
-import { type DeepReadonly, type ObjectMeta } from '#machinery';
+import { type DeepReadonly, type ObjectMeta, tryParseJson } from '#machinery';
 import { behaviorFromText, behaviorToText } from './behavior-text';
 import { metricFromV1, metricToV1, statusFromV1, statusToV1 } from './metric-text';
 
@@ -107,10 +107,6 @@ function takeAnnotations(metadata: ObjectMeta): (name: string) => unknown {
     const { [name]: _taken, ...rest } = metadata.annotations;
     if (Object.keys(rest).length > 0) metadata.annotations = rest;
     else delete metadata.annotations;
-    try {
-      return JSON.parse(text) as unknown;
-    } catch {
-      return undefined;
-    }
+    return tryParseJson(text);
   };
 }

@@ -31,7 +31,7 @@ import { type PodContext, validateDriverName, validateKeyToPath, validateMode } 
 type Source = DeepReadonly<Volume>;
 type Check = (volume: Source, path: FieldPath, pod: PodContext) => FieldError[];
 
-export const hostPathTypes = [
+const hostPathTypes = [
   '',
   'BlockDevice',
   'CharDevice',
@@ -113,7 +113,7 @@ function validateEmptyDir({ emptyDir }: Source, path: FieldPath): FieldError[] {
     : [];
 }
 
-function validateHostPath({ hostPath }: Source, path: FieldPath): FieldError[] {
+export function validateHostPath({ hostPath }: Pick<Source, 'hostPath'>, path: FieldPath): FieldError[] {
   if (isUnset(hostPath?.path)) return [field.required(path.child('path'))];
   return [
     ...noBacksteps(hostPath?.path ?? '', path.child('path')),

@@ -4,7 +4,7 @@ import { validateNodeSelector } from '../pods/affinity-validation';
 import { positiveQuantity, validateAccessModes } from '../pods/claim-spec-validation';
 import { volumeWarnings } from './volume-warnings';
 import { validateDriverName } from '../pods/volume-parts-validation';
-import { hostPathTypes, needs, validateNfs } from '../pods/volume-source-validation';
+import { needs, validateHostPath, validateNfs } from '../pods/volume-source-validation';
 import {
   count,
   dnsLabel,
@@ -12,7 +12,6 @@ import {
   isUnset,
   localPath,
   noBacksteps,
-  oneOf,
   optionalOneOf,
   required,
   sameValue,
@@ -36,16 +35,7 @@ type Source = readonly [SourceName, (own: Spec, path: FieldPath) => FieldError[]
 
 /** All volume sources in upstream's order. A volume must have exactly one. */
 const sources: readonly Source[] = [
-  [
-    'hostPath',
-    ({ hostPath }, path) =>
-      isUnset(hostPath?.path)
-        ? [field.required(path.child('path'))]
-        : [
-            ...noBacksteps(hostPath?.path ?? '', path.child('path')),
-            ...oneOf(hostPath?.type ?? '', hostPathTypes, path.child('type')),
-          ],
-  ],
+  ['hostPath', validateHostPath],
   needs('gcePersistentDisk', 'pdName'),
   needs('awsElasticBlockStore', 'volumeID'),
   needs('glusterfs', 'endpoints', 'path'),

@@ -1,5 +1,6 @@
+import { failure } from '../errors';
 import { shorten } from '../go-text';
-import { ApiError, type StatusCause } from '../status';
+import { type ApiError, type StatusCause } from '../status';
 import { type FieldSet, membersOf } from './field-set';
 import { type FieldManager, formatManager, managerId } from './managers';
 import { formatPath } from './path-element';
@@ -39,16 +40,7 @@ export function aggregateConflicts(conflicts: readonly Conflict[]): ApiError {
     causes.length === 1 && first !== undefined
       ? `Apply failed with 1 conflict: ${first.message}: ${first.field}`
       : `Apply failed with ${left < 0 ? 'more than ' : ''}${causes.length} conflicts: ${sorted.map(describe).join('\n')}`;
-  return new ApiError({
-    kind: 'Status',
-    apiVersion: 'v1',
-    metadata: {},
-    status: 'Failure',
-    message,
-    reason: 'Conflict',
-    details: { causes },
-    code: 409,
-  });
+  return failure(409, 'Conflict', message, { causes });
 }
 
 function describe({ manager, paths }: { manager: FieldManager; paths: readonly string[] }): string {

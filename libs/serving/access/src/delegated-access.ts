@@ -1,7 +1,7 @@
 import { type IncomingMessage } from 'node:http';
 import { resources, type SubjectAccessReviewSpec, type UserInfo } from '#api';
 import { type ObjectClient } from '#client';
-import { ApiError, type Clock, type DeepReadonly, goQuote, hasReason, unauthorized } from '#machinery';
+import { type Clock, type DeepReadonly, failure, goQuote, hasReason, unauthorized } from '#machinery';
 import { type Logger } from '#telemetry';
 import { ReviewCache } from './review-cache';
 
@@ -52,16 +52,8 @@ export class DelegatedAccess {
     const verb = (request.method ?? 'GET').toLowerCase();
     const [path = '/'] = (request.url ?? '/').split('?');
     if (await this.isAllowed(user, { nonResourceAttributes: { verb, path } })) return;
-    throw new ApiError({
-      kind: 'Status',
-      apiVersion: 'v1',
-      metadata: {},
-      status: 'Failure',
-      message: `forbidden: User ${goQuote(user.username ?? '')} cannot ${verb} path ${goQuote(path)}`,
-      reason: 'Forbidden',
-      details: {},
-      code: 403,
-    });
+    const message = `forbidden: User ${goQuote(user.username ?? '')} cannot ${verb} path ${goQuote(path)}`;
+    throw failure(403, 'Forbidden', message, {});
   }
 
   /** Identifies the sender by bearer token. Throws Unauthorized if it is missing, invalid or cannot be verified now. */

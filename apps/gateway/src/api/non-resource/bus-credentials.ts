@@ -3,7 +3,7 @@ import { base32, eventSubject, idleSubject, inboxPrefix, requestSubjects } from 
 import { componentLogSubject, logQueue, logReadySubject, logSubject } from '#bus/log-batches';
 import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
 import { type UserInfo } from '#kinds';
-import { ApiError, type Clock, badRequest, genericServerResponse } from '#machinery';
+import { ApiError, type Clock, badRequest, genericServerResponse, tryParseJson } from '#machinery';
 import { type BusPermissions, issueBusToken } from '#pki';
 import { users as componentUsers } from '#process';
 import { authenticated } from '../../auth/authn/authenticator';
@@ -143,12 +143,8 @@ function isNode({ name, groups }: UserInfo): boolean {
 async function publicKeyOf({ body }: ApiRequest): Promise<string> {
   const bytes = await body.bytes();
   if (bytes === undefined || bytes.length > longestBody) throw badRequest('send {"publicKey": "U…"}');
-  let value: unknown;
-  try {
-    value = JSON.parse(bytes.toString('utf8'));
-  } catch {
-    throw badRequest('the body is not JSON');
-  }
+  const value = tryParseJson(bytes.toString('utf8'));
+  if (value === undefined) throw badRequest('the body is not JSON');
   const { publicKey } = (value ?? {}) as { publicKey?: unknown };
   if (typeof publicKey !== 'string') throw badRequest('publicKey: Required value');
   return publicKey;

@@ -12,6 +12,7 @@ import {
   isStringList,
   notFound,
   tooManyRequests,
+  tryParseJson,
 } from '#machinery';
 import { nodeNameOf } from '../../auth/authz/node/node-name';
 import { type ApiRequest } from '../../core/request/api-request';
@@ -152,10 +153,7 @@ export class UploadsHandler {
 }
 
 async function readObject({ body }: ApiRequest): Promise<Readonly<Record<string, unknown>>> {
-  const text = String(await body.bytes());
-  try {
-    return { ...(JSON.parse(text) as object) };
-  } catch {
-    throw badRequest('the body is not JSON');
-  }
+  const value = tryParseJson(String(await body.bytes()));
+  if (value === undefined) throw badRequest('the body is not JSON');
+  return { ...value };
 }
