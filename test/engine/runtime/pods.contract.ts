@@ -87,7 +87,7 @@ export function describePods(get: () => Pods): void {
 
   test('does not start a container whose variable has a NUL byte', async () => {
     const { id } = await pods.run(['true'], { env: [{ name: 'V', value: 'abc\0def' }] });
-    await expect(runtime.startContainer(id)).rejects.toThrow(/invalid environment variable/);
+    await expect(runtime.startContainer(id)).rejects.toThrow(/environment variable.*contains? nul/);
   });
 
   test.each([
