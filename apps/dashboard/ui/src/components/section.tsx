@@ -1,7 +1,7 @@
 import { type ReactNode, useId } from 'react';
 
 /** A titled part of the page. */
-export function Section({ title, children }: { title: string; children: ReactNode }) {
+export function Section({ title, children }: { title: ReactNode; children: ReactNode }) {
   const id = useId();
   return (
     <section className="card section" aria-labelledby={id}>

@@ -70,7 +70,13 @@ export function ProjectPage({ namespace, name }: ProjectAddress) {
   const records = useFeed(select('configmaps', 'compose.nestor.dev/release-of'));
   const ingresses = useFeed(select('ingresses.networking.k8s.io', projectLabel));
   const error = found.error ?? records?.error ?? ingresses?.error;
-  if (error && !open) return <RequestError error={error} />;
+  if (error && !open)
+    return (
+      <div className="object-page">
+        <h1>{name}</h1>
+        <RequestError error={error} />
+      </div>
+    );
   if (found.isLoading || records?.phase === 'loading') return <Spinner label={t.loading} isPage />;
 
   const [services] = found.projects.values();
@@ -94,7 +100,7 @@ export function ProjectPage({ namespace, name }: ProjectAddress) {
       {hosts.length > 0 && (
         <Section title={t.domains}>
           {hosts.map((host) => (
-            <p key={host}>
+            <p key={host} className="section-note">
               <a href={`https://${host}`}>{host}</a>
             </p>
           ))}
@@ -126,7 +132,9 @@ export function ProjectPage({ namespace, name }: ProjectAddress) {
       </Section>
       {services && serviceType && (
         <Section title={t.logs}>
-          <LogViewer type={serviceType} object={allPods} />
+          <div className="section-note">
+            <LogViewer type={serviceType} object={allPods} />
+          </div>
         </Section>
       )}
       {open && (

@@ -14,7 +14,6 @@ const messages = defineMessages({
     title: 'Compose projects',
     loading: 'Loading',
     none: 'No Compose projects',
-    details: 'Releases, domains and logs',
     service: 'Service',
     status: 'Status',
     ports: 'Published ports',
@@ -25,7 +24,6 @@ const messages = defineMessages({
     title: 'Compose 项目',
     loading: '正在加载',
     none: '没有 Compose 项目',
-    details: '发布、域名和日志',
     service: '服务',
     status: '状态',
     ports: '发布的端口',
@@ -50,8 +48,7 @@ export function ProjectsPage() {
       {[...projects]
         .sort(([a], [b]) => a.localeCompare(b))
         .map(([title, services]) => (
-          <Section key={title} title={title}>
-            <Link to={projectPath(services[0]!.project)}>{t.details}</Link>
+          <Section key={title} title={<Link to={projectPath(services[0]!.project)}>{title}</Link>}>
             <ServiceTable services={services} />
           </Section>
         ))}
