@@ -5,6 +5,7 @@ import { captureSwitch } from '../engine/network/capture';
 import { eventually } from '../tools/eventually';
 import { Pebble } from '../tools/pebble';
 import { describeWith } from '../tools/requirements';
+import { onlyInLongRun } from '../tools/run-settings';
 import { documentedSteps } from './documented-steps';
 import { ServersLab, START_MS } from './servers-lab';
 
@@ -147,6 +148,71 @@ describeWith(
       }
       const run = 'nestor compose run --context prod --namespace shop --rm web busybox cat /www/index.html';
       expect(await onLaptop(`echo unfinished >index.html; ${run}`)).toBe('second\n');
+    });
+
+    it('rolls the project back to its first upload and restarts it, without a failed request', async () => {
+      const compose = (command: string) =>
+        onLaptop(`nestor compose --namespace shop ${command.replace(/ |$/, ' --context prod ')}`);
+      const visits = addresses.map((address) => visit(address).replaceAll('shop.example', 'www.example'));
+      const listPods = () => compose('ps -q');
+      const visitors = visits.map((curl) => lab.start('host4', `exec ${curl}'/?[1-99999]' --no-buffer --rate 10/s`));
+      await eventually(() => visitors.forEach(({ output }) => expect(output).toContain('second')));
+      expect(await onLaptop('cd /; nestor compose -p shop rollback --context prod')).toContain('keeps serving');
+      const before = await listPods();
+      await compose('restart');
+      for (const pod of (await listPods()).trim().split('\n')) expect(before).not.toContain(pod);
+      for (const visitor of visitors) {
+        await visitor.stop();
+        expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['first', 'second']));
+      }
+      expect(await onLaptop(visits.join('\n'))).toBe('first\n'.repeat(3));
+      expect(await compose('run --rm web busybox cat /www/index.html')).toBe('first\n');
+      expect(await compose('releases')).toMatch(/\n1 .* up +(web: .*)\n2 .*\n3 .* rollback 1 +\1\n$/);
+    });
+
+    onlyInLongRun(() => {
+      it('rolls back replicas, a job and a broken update without a failed request, and keeps a volume', async () => {
+        const compose = (command: string, rest = '') => onLaptop(`nestor compose ${command} --context prod ${rest}`);
+        const common = { build: '.', image: 'app', stop_grace_period: '1s', user: '0' };
+        const shell = (script: string) => ['busybox', 'sh', '-c', script];
+        const volumes = ['data:/data'];
+        const release = async (text: string, command?: string[]) => {
+          const services = {
+            db: { ...common, volumes, restart: 'always' },
+            migrate: {
+              ...common,
+              volumes,
+              command: shell('busybox cat /www/index.html >>/data/log; ! test -e /data/bad'),
+            },
+            web: {
+              ...common,
+              command,
+              deploy: { replicas: 2, update_config: { order: 'stop-first' } },
+              depends_on: { migrate: { condition: 'service_completed_successfully' } },
+              'x-nestor': { domain: 'www.example.com', port: 8080 },
+            },
+          };
+          await onLaptop(
+            `echo ${text} >index.html; echo '${JSON.stringify({ services, volumes: { data: {} } })}' >compose.yaml`,
+          );
+          return compose('up');
+        };
+        await release('a');
+        const curl = visit(addresses[1]!).replaceAll('shop.example', 'www.example');
+        const visitor = lab.start('host4', `exec ${curl}'/?[1-99999]' --no-buffer --rate 50/s`);
+        await expect(release('broken', shell('exit 1'))).rejects.toThrow('keeps exiting');
+        expect(await compose('rollback')).toContain('to release 4');
+        await compose('restart');
+        await release('b');
+        await compose('exec', 'db busybox touch /data/bad');
+        for (let attempt = 0; attempt < 2; attempt++)
+          await expect(compose('rollback', '4')).rejects.toThrow('web was not started, because it depends on migrate');
+        await compose('rollback', '4 --no-jobs');
+        expect(await onLaptop(curl)).toBe('a\n');
+        await visitor.stop();
+        expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['a', 'b']));
+        expect(await compose('exec', 'db busybox cat /data/log')).toBe('a\nbroken\na\na\nb\na\na\n');
+      }, 600_000);
     });
   },
 );

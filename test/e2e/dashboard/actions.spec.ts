@@ -1,3 +1,5 @@
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { type Page } from 'playwright-core';
 import { eventually } from '../../tools/eventually';
 import { describeWith } from '../../tools/requirements';
@@ -59,6 +61,76 @@ describeWith(['postgres', 'chromium'], 'actions of the dashboard', () => {
   const valueOf = (object: string, path: string) => lab.cluster.kubectl('get', object, '-o', `jsonpath={${path}}`);
   const until = (object: string, path: string, expected: unknown) =>
     eventually(async () => expect(await valueOf(object, path)).toEqual(expected));
+
+  it('rolls a Compose project back for a member of its team, and refuses a viewer and another team', async () => {
+    const { cluster } = lab;
+    const file = join(cluster.home, 'compose.json');
+    const path = '/compose/shop/shop';
+    // With another data directory, the cluster counts as remote.
+    const remote = ['--kubeconfig', cluster.kubeconfig, '--data-dir', join(cluster.home, 'none')];
+    const signIn = async (team: string, role: string): Promise<Page> => {
+      await cluster.kubectl('create', '-n', team, 'serviceaccount', role);
+      await cluster.kubectl(
+        'create',
+        '-n',
+        team,
+        'rolebinding',
+        role,
+        `--clusterrole=${role}`,
+        `--serviceaccount=${team}:${role}`,
+      );
+      return lab.openAs((await cluster.kubectl('create', '-n', team, 'token', role)).trim(), path);
+    };
+    const post = (user: Page, action: string, body: object) =>
+      user.evaluate<string>(`(async () => {
+        const headers = { 'x-csrf-token': (await (await fetch('/api/session')).json()).csrfToken, 'content-type': 'application/json' };
+        return (await fetch('/api${path}/${action}', { method: 'POST', headers, body: '${JSON.stringify(body)}' })).text();
+      })()`);
+    const readImages = () => cluster.kubectl('get', '-n', 'shop', 'deployment,job', '-o', 'jsonpath={..image}');
+    for (const team of ['shop', 'blog']) await cluster.nestor('team', 'add', team, '--domain', `${team}.test`);
+    for (const image of ['shop:1', 'shop:2']) {
+      const depends_on = { migrate: { condition: 'service_completed_successfully' } };
+      const web = {
+        image,
+        depends_on,
+        environment: { KEY: image },
+        pre_stop: [{ command: 'true' }],
+        'x-nestor': { domain: 'shop.test', port: 80 },
+      };
+      writeFileSync(file, JSON.stringify({ name: 'shop', services: { migrate: { image }, web } }));
+      await cluster.nestor('compose', '-f', file, 'up', ...remote);
+    }
+    rmSync(file);
+
+    const [member, viewer, stranger] = await Promise.all([
+      signIn('shop', 'edit'),
+      signIn('shop', 'view'),
+      signIn('blog', 'edit'),
+    ]);
+    const first = { name: /#1 up.*web: shop:1/ };
+    await viewer.getByRole('row', first).getByRole('button', { name: 'You are not allowed' }).waitFor();
+    await stranger.getByText(/cannot list resource/).waitFor();
+    for (const user of [viewer, stranger]) {
+      expect(await post(user, 'rollback', { release: 1 })).toMatch(/"error":.*is forbidden/);
+      expect(await post(user, 'restart', {})).toMatch(/"error":.*is forbidden/);
+    }
+    expect(await post(member, 'restart', { dryrun: true })).toContain('BadRequest');
+    expect(await post(member, 'restart', { dryRun: true })).toContain('web restarts, and keeps serving');
+    await member.getByRole('link', { name: 'shop.test' }).waitFor();
+    for (const user of [member, stranger]) expect(await violations(user)).toEqual([]);
+    await member.getByRole('row', first).getByRole('button').click();
+    const dialog = member.getByRole('dialog');
+    await dialog.getByText('web is replaced with shop:1, and keeps serving').waitFor();
+    expect(await readImages()).toBe('shop:2 shop:2');
+    await dialog.getByLabel('Type shop to confirm').fill('shop');
+    await dialog.getByRole('button', { name: 'Roll back' }).click();
+    await dialog.getByText('Done', { exact: true }).waitFor();
+    expect(await dialog.getByRole('log').textContent()).toMatch(/migrate has completed\nService web updated/);
+    expect(await readImages()).toBe('shop:1 shop:1');
+    await viewer.getByRole('row', { name: /#3 rollback 1.*serviceaccount:shop:edit/ }).waitFor();
+    await Promise.all([member, viewer, stranger].map((user) => user.context().close()));
+    await cluster.nestor('compose', '-p', 'shop', 'down');
+  }, 180_000);
 
   it('scales with the keyboard', async () => {
     await visit('/resources/deployments.apps/default/web');

@@ -226,6 +226,19 @@ describeWith(['root'], 'uploaded images', () => {
     await eventually(async () => expect(await versions()).toEqual([current.id]));
   });
 
+  it('keeps all versions that the ConfigMap of a Compose release names', async () => {
+    const [first, second] = [await lab.upload(namespace, [one]), await lab.upload(namespace, [two])];
+    const annotations = { [pinAnnotation]: `${app}=${first.id} ${app}=${second.id}` };
+    await lab.client.create(resources.configMaps, { metadata: { namespace, name: 'app.release-1', annotations } });
+    await lab.upload(namespace, [base]);
+    const current = await lab.upload(namespace, [three]);
+    await eventually(async () => {
+      lab.skippedMs += 3_600_000;
+      await lab.client.patch(uploadedImages, imageKey(), 'merge', { metadata: { labels: { at: `${lab.skippedMs}` } } });
+      expect(await versions()).toEqual([current.id, second.id, first.id]);
+    });
+  });
+
   it('keeps the versions that a rollout history uses, and frees the others', async () => {
     const metadata = { namespace, name: 'app' };
     const { id } = await lab.upload(namespace, [one]);

@@ -17,7 +17,7 @@ import {
 import { readPins } from '#images/pins';
 import { UserError } from '#machinery';
 import { startOnAttachAnnotation } from '#pods';
-import { type LiveObject, type ProjectObjects } from '../state/project-objects';
+import { isWorkload, type LiveObject, type ProjectObjects } from '../state/project-objects';
 import { imageIdsOf, pinImages } from '../state/revisions';
 import { type LiveWorkload } from '../state/service-state';
 import { saltOf } from '../up/private-values';
@@ -99,7 +99,8 @@ export async function createOneOffPod(
   const policies: NetworkPolicy[] = service.objects.filter(({ kind }) => kind === 'NetworkPolicy');
   const secrets = service.objects.filter(saltOf);
   const isGated = policies.length + secrets.length > 0;
-  const live: LiveWorkload | undefined = await objects.find(service.workload.kind, service.workload.metadata.name);
+  const workloads: LiveWorkload[] = (await objects.owned()).filter(isWorkload);
+  const live = workloads.find((one) => one.metadata?.name === service.workload.metadata.name);
   // After a rollback, the image that was built for the service is not the latest upload.
   const isPinned = imageIdsOf(service.workload).some(([, id]) =>
     [...readPins(live?.spec?.template).values()].includes(id),

@@ -33,6 +33,7 @@ import {
 const plainOrder = { condition: 'service_started', required: true, restart: false } as const;
 
 type Named = readonly string[];
+type Dependency = ServicePlan['dependencies'][number];
 
 interface Selection extends Session {
   readonly owned: readonly LiveObject[];
@@ -67,7 +68,7 @@ export async function start(session: Session, named: Named, options: WaitOptions
   await startServices(
     { ...selection, services: [...services].filter((one) => !blocked.has(one)) },
     options,
-    () => true,
+    (dependency) => [dependency],
   );
   const [problem] = blocked.values();
   if (problem !== undefined) throw new UserError(`${problem}; nestor compose up creates it`);
@@ -93,7 +94,7 @@ export async function restart(session: Session, named: Named, options: RestartOp
   }
   if (rolling.length > 0) return restartInOrder(all, rolling, options);
   await stopServices(all, options);
-  await startServices({ ...all, owned: await all.objects.owned() }, {}, (dependency) => dependency.restart);
+  await startServices({ ...all, owned: await all.objects.owned() }, {}, (one) => (one.restart ? [one] : []));
 }
 
 /** Restarts each service after its dependencies, so that it finds their new addresses. The `rolling` workloads never stop. */
@@ -110,7 +111,11 @@ async function restartInOrder(selection: Selection, rolling: LiveObject[], optio
     await stopWorkload(objects, workload, options);
     return startWorkload(objects, (await objects.find(workload.kind, workload.metadata?.name)) ?? workload);
   };
-  await startServices(selection, { wait: true }, () => true, restartOne);
+  // Without the files the conditions are unknown, and a migration must not run before its database is healthy.
+  const awaited = (one: Dependency): Dependency[] => [
+    selection.project ? one : { ...one, condition: 'service_healthy' },
+  ];
+  await startServices(selection, { wait: true }, awaited, restartOne);
 }
 
 export async function kill(session: Session, named: Named, options: { signal: string }): Promise<void> {
@@ -239,7 +244,7 @@ async function checkContainerData(session: Session, workloads: readonly LiveObje
 async function startServices(
   selection: Selection,
   { wait, waitTimeout = 600 }: WaitOptions,
-  isAwaited: (dependency: ServicePlan['dependencies'][number]) => boolean,
+  selectAwaited: (dependency: Dependency) => Dependency[],
   startOne = (workload: LiveObject) => startWorkload(selection.objects, workload),
 ): Promise<void> {
   const { objects } = selection;
@@ -250,7 +255,12 @@ async function startServices(
       const name = serviceOf(workload) ?? '';
       const own = workloads.filter((one) => serviceOf(one) === name);
       const startOwn = async () => ((await Promise.all(own.map(startOne))).includes(true) ? 'started' : 'unchanged');
-      return { name, workload, dependencies: findDependencies(selection, name).filter(isAwaited), start: startOwn };
+      return {
+        name,
+        workload,
+        dependencies: findDependencies(selection, name).flatMap(selectAwaited),
+        start: startOwn,
+      };
     });
   const observer = new Observer(selection, waitTimeout * 1000);
   await new ServiceStarter(services, objects, observer, {

@@ -1,7 +1,7 @@
-import { type Deployment } from '#api';
+import { type Deployment, type Job } from '#api';
 import { type Manifest, objectId } from '#compose';
 import { imageNamesOf, objectNameOf, readPins, shortId, uploadedImages } from '#images/pins';
-import { ignoring, jsonEquals, UserError } from '#machinery';
+import { ignoring, isConditionTrue, jsonEquals, UserError } from '#machinery';
 import { hostPortsOf } from '#pods';
 import { teamNames } from '#teams';
 import { recordedDependencies } from '../control/lifecycle';
@@ -133,7 +133,7 @@ class RollbackPlan {
     for (const one of this.content.manifests)
       if (isWorkload(one) && !this.services.includes(one)) await this.start(one);
     const startable = this.services
-      .filter((one) => one.kind !== 'Job' || this.changed.includes(one))
+      .filter((one) => !this.isSettledJob(one))
       .map((workload) => ({
         name: serviceOf(workload) ?? '',
         workload,
@@ -165,16 +165,29 @@ class RollbackPlan {
 
   private describeService(workload: Manifest & LiveWorkload): string {
     const live = findSame(this.now.owned, workload);
-    const isJob = workload.kind === 'Job';
-    if (!this.changed.includes(workload)) return live && isStopped(live) && !isJob ? 'starts' : 'is unchanged';
+    if (this.isSettledJob(workload)) return 'is unchanged';
+    const hasEnded = live && (isStopped(live) || isConditionTrue((live as Job).status, 'Failed'));
+    if (!this.changed.includes(workload)) return hasEnded ? 'starts again' : 'is unchanged';
     const { template } = workload.spec ?? {};
     const isPulled = template?.spec?.containers.some(({ imagePullPolicy }) => imagePullPolicy === 'Always');
     const mayBeNewer = isPulled && imageNamesOf(template?.spec).some((image) => !readPins(template).has(image));
     const images = `${formatImages(workload)}${mayBeNewer ? ' as its registry has it now' : ''}`;
-    if (isJob) return `runs again with ${images}`;
+    if (workload.kind === 'Job') return `runs again with ${images}`;
     if (live === undefined || isStopped(live)) return `starts with ${images}`;
     if (!this.replaced.includes(workload)) return 'gets its former replicas and update settings';
+    // A Service switches to its former ports before the pods do.
+    const movesPorts = this.changed.some((one) => one.kind === 'Service' && serviceOf(one) === serviceOf(workload));
+    if (canRoll(workload) && movesPorts) return `is replaced with ${images}; requests to changed ports fail meanwhile`;
     return `is replaced with ${images}, and ${canRoll(workload) ? 'keeps serving' : 'is unavailable'} meanwhile`;
+  }
+
+  /** Whether it is an unchanged Job that need not run again: it has completed, or has failed and holds up no service. */
+  private isSettledJob(workload: Manifest): boolean {
+    if (workload.kind !== 'Job' || this.changed.includes(workload)) return false;
+    const { status } = findSame(this.now.owned, workload) as Job;
+    const needed = this.services.flatMap((one) => this.dependenciesOf(one).map(({ name }) => name));
+    const isNeeded = needed.includes(serviceOf(workload) ?? '');
+    return isConditionTrue(status, 'Complete') || (isConditionTrue(status, 'Failed') && !isNeeded);
   }
 
   private dependenciesOf(workload: Manifest) {
