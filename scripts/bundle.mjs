@@ -238,6 +238,16 @@ async function warmUp(bundle) {
   }
 }
 
+/** Scripts run `nestor compose` often, and each run would compile its functions again. */
+async function warmUpCompose(bundle, cluster) {
+  const { value: kubeconfig } = JSON.parse(await cluster.writeKubeconfig(cluster.kubeconfig));
+  const file = join(dirname(kubeconfig), 'compose.yaml');
+  writeFileSync(file, 'name: app\nservices:\n  web: { image: web, restart: always }\n');
+  const flags = ['--file', file, '--kubeconfig', kubeconfig, '--data-dir', dirname(kubeconfig)];
+  for (const command of [['up', '--wait-timeout=30'], ['ps']])
+    await bundle.loadEntry(cli).runCli([process.execPath, 'nestor', 'compose', ...command, ...flags]);
+}
+
 /** Loads all of our modules except the programs, and with them the packages that they import. */
 function loadLibraries(bundle) {
   const { entries, parts } = bundle.contents;
@@ -253,6 +263,7 @@ async function writeCache() {
   const cluster = await warmUp(bundle);
   // The parts of a start get no other code, because every start would have to read it.
   const ofStart = new Map(Array.from(scripts, ([part, script]) => [part, script.createCachedData()]));
+  if (cluster !== undefined) await warmUpCompose(bundle, cluster);
   await cluster?.stop();
   loadLibraries(bundle);
   const { parts } = bundle.contents;

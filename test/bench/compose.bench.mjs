@@ -20,7 +20,7 @@ const programs = {
   nestor: [process.execPath, join(import.meta.dirname, '../../bin/nestor'), 'compose'],
 };
 /** How many times as long as Docker Compose each step may take. */
-const goals = { 'up of five services': 1.5, 'unchanged up': 2, 'run --rm': 2, 'saved file': 1 };
+const goals = { 'up of five services': 1.5, 'unchanged up': 2, ps: 1.5, 'run --rm': 2, 'saved file': 1 };
 const samples = [];
 
 function run(program, ...args) {
@@ -44,7 +44,10 @@ async function measureRound(tool, [program, ...prefix]) {
   let watcher;
   try {
     await time('up of five services', () => compose('up', '-d'));
-    await time('unchanged up', () => compose('up', '-d'));
+    for (let count = 0; count < 5; count++) {
+      await time('unchanged up', () => compose('up', '-d'));
+      await time('ps', () => compose('ps'));
+    }
     await time('run --rm', () => compose('run', '--rm', '-T', 'api', 'true'));
     watcher = spawn(program, [...prefix, 'watch', '--no-up'], options);
     let output = '';
@@ -81,7 +84,7 @@ try {
     for (const entry of Object.entries(programs)) await measureRound(...entry);
   for (const [step, goal] of Object.entries(goals)) {
     const [ours, theirs] = [median('nestor', step), median('docker', step)];
-    report(`${step}: ${ours.toFixed(2)} s, Docker ${theirs.toFixed(2)} s`, ours / theirs, goal, 'times');
+    report(`${step}: ${ours.toFixed(3)} s, Docker ${theirs.toFixed(3)} s`, ours / theirs, goal, 'times');
   }
 } finally {
   await cluster.purge();

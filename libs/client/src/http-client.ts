@@ -1,10 +1,18 @@
-import { type Dispatcher, type Pool } from 'undici';
+import { type Pool } from 'undici';
 import { decodeJson, encodeJson, scaleTimeout } from '#machinery';
 import { type Connection, readWatchEvents, type WatchEvent } from './connection';
 import { fenceHeader, formatFence } from './fence';
 import { type RawCall } from './object-client';
 import { toApiError } from './retry';
-import { identityHeaders, openPool, type ServerAccess } from './server-access';
+import {
+  identityHeaders,
+  openLightPool,
+  openPool,
+  type PoolRequest,
+  type PoolResponse,
+  type RequestPool,
+  type ServerAccess,
+} from './server-access';
 import { type ClosableObjectClient, createTransportClient, type TransportClientOptions } from './transport-client';
 import { type Body, type Reply, TransportError } from './transport';
 
@@ -16,6 +24,8 @@ export interface HttpClientOptions extends ServerAccess, TransportClientOptions 
   readonly userAgent: string;
   /** The maximum number of connections. Default 8. */
   readonly connections?: number;
+  /** For a command that makes few requests, and must start quickly. */
+  readonly isShortLived?: boolean;
   /** Gets the text of each `Warning` header, except in watches. */
   readonly onWarning?: (text: string) => void;
 }
@@ -42,7 +52,7 @@ export function createHttpClient(options: HttpClientOptions): ClosableObjectClie
 
 export class HttpConnection implements Connection {
   /** Each watch occupies a connection, so watches have a pool of their own, without a limit. */
-  private readonly pools: { calls?: Promise<Pool>; watches?: Promise<Pool> } = {};
+  private readonly pools: { calls?: Promise<RequestPool>; watches?: Promise<Pool> } = {};
   private readonly deadlineMs: number;
   private readonly prefix: string;
 
@@ -53,16 +63,16 @@ export class HttpConnection implements Connection {
 
   async call(call: RawCall): Promise<Reply> {
     const request = this.requestOf(call);
-    const { listDeadlineMs, connections = 8 } = this.options;
+    const { listDeadlineMs, connections = 8, isShortLived } = this.options;
     const isList = listDeadlineMs !== undefined && /[?&]limit=/.test(call.path);
     const limitMs = isList ? listDeadlineMs : this.deadlineMs;
     const timeout = new AbortController();
     let timer: NodeJS.Timeout | undefined;
     try {
       // Slow lists must not hold up the renewal of a Lease.
-      const pool = await (isList
+      const pool: RequestPool = await (isList
         ? (this.pools.watches ??= openPool(this.options, null))
-        : (this.pools.calls ??= openPool(this.options, connections)));
+        : (this.pools.calls ??= (isShortLived ? openLightPool : openPool)(this.options, connections)));
       timer = setTimeout(() => timeout.abort(new Error(`no response within ${limitMs} ms`)), limitMs);
       const extendsUntil = call.method === 'GET' ? performance.now() + longestReadMs : 0;
       const response = await pool.request({ ...request, signal: timeout.signal });
@@ -72,7 +82,7 @@ export class HttpConnection implements Connection {
         if (performance.now() < extendsUntil) timer?.refresh();
       });
     } catch (error) {
-      throw this.noResponse(call, error);
+      throw this.noResponse(call, timeout.signal.reason ?? error);
     } finally {
       clearTimeout(timer);
     }
@@ -102,7 +112,7 @@ export class HttpConnection implements Connection {
     }
   }
 
-  private requestOf({ method, path, contentType, body, fence }: RawCall): Dispatcher.RequestOptions {
+  private requestOf({ method, path, contentType, body, fence }: RawCall): PoolRequest {
     return {
       method,
       path: this.prefix + path,
@@ -123,10 +133,10 @@ export class HttpConnection implements Connection {
   }
 }
 
-async function replyOf({ statusCode, headers, body }: Dispatcher.ResponseData, onData?: () => void): Promise<Reply> {
+async function replyOf({ statusCode, headers, body }: PoolResponse, onData?: () => void): Promise<Reply> {
   const chunks: Buffer[] = [];
   let bytes = 0;
-  for await (const chunk of body as AsyncIterable<Buffer>) {
+  for await (const chunk of body) {
     if ((bytes += chunk.length) > largestResponseBytes) throw new Error('the response has more than 512 MiB');
     chunks.push(chunk);
     onData?.();

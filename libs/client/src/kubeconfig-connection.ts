@@ -6,7 +6,10 @@ import { type RawCall } from './object-client';
 import { type Reply } from './transport';
 import { type ClosableObjectClient, createTransportClient } from './transport-client';
 
-type Options = Pick<HttpClientOptions, 'userAgent' | 'clock' | 'connections' | 'listDeadlineMs' | 'onWarning'>;
+type Options = Pick<
+  HttpClientOptions,
+  'userAgent' | 'clock' | 'connections' | 'listDeadlineMs' | 'onWarning' | 'isShortLived'
+>;
 
 /** Bounds how often a credential plugin runs while the API refuses its results. */
 const reloadPauseMs = 10_000;

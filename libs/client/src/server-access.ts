@@ -1,7 +1,8 @@
+import { type IncomingMessage } from 'node:http';
 import { type RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import { checkServerIdentity, connect, type ConnectionOptions, createSecureContext } from 'node:tls';
-import { type buildConnector, type Pool } from 'undici';
+import { type buildConnector, type Dispatcher, type Pool } from 'undici';
 import { systemCas } from '#http';
 import { openTunnel } from './proxy-tunnel';
 
@@ -49,6 +50,45 @@ export async function openPool(access: ServerAccess, connections: number | null)
     connections,
     connect: proxyUrl === undefined ? direct : throughProxy(proxyUrl, server, direct),
   });
+}
+
+export type PoolRequest = Record<'method' | 'path', string> & {
+  headers: Record<string, string | string[]>;
+  body?: string;
+  signal?: AbortSignal;
+};
+export type PoolResponse = Pick<Dispatcher.ResponseData, 'statusCode' | 'headers'> & { body: AsyncIterable<Buffer> };
+
+export interface RequestPool {
+  request(request: PoolRequest): Promise<PoolResponse>;
+  destroy(): Promise<void> | void;
+}
+
+/** Like `openPool`, with Node's client where possible. That is slower for each request, but loading undici takes 40 ms. */
+export async function openLightPool(access: ServerAccess, connections: number): Promise<RequestPool> {
+  if (access.proxyUrl !== undefined || !access.server.startsWith('https:')) return openPool(access, connections);
+  const https = await import('node:https');
+  // Like undici, closes an idle connection before the server would.
+  const agent = new https.Agent({
+    ...(await tlsOptionsOf(access)),
+    keepAlive: true,
+    timeout: 4000,
+    maxSockets: connections,
+  });
+  return {
+    async request({ body, ...options }) {
+      // Node would send the body of a DELETE without its length.
+      const headers = { ...options.headers, ...(body !== undefined && { 'content-length': Buffer.byteLength(body) }) };
+      const response = await new Promise<IncomingMessage>((resolve, reject) => {
+        https
+          .request(access.server, { ...options, headers, agent }, resolve)
+          .on('error', reject)
+          .end(body);
+      });
+      return { statusCode: response.statusCode ?? 0, headers: response.headers, body: response };
+    },
+    destroy: () => agent.destroy(),
+  };
 }
 
 /** The options for one request with `node:https` or `ws`, such as a log or exec stream. Rejects if the proxy refuses. */

@@ -65,7 +65,7 @@ export async function inspectImage(
   if (!isEngine(runtime)) return readImageConfig({ directory: directory.images, mutex: withHostMutex }, image);
   const engine = new Engine((await readContainerRecord(directory))?.engine);
   try {
-    const { Id: id, Config: config } = await engine.call((docker) => docker.inspectImage(image), 'image-not-found');
+    const { Id: id, Config: config } = await engine.inspectImage(image);
     return {
       id,
       volumes: Object.keys(config?.Volumes ?? {}),

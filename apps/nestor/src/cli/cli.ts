@@ -31,9 +31,11 @@ import { selectCluster } from './select-cluster';
 export async function runCli(argv: readonly string[]): Promise<number> {
   dropUnsearchableFromPath();
   try {
-    // So that `compose exec web node --version` is not Nestor's flag.
-    await program()
-      .enablePositionalOptions(argv[2] === 'compose')
+    const isCompose = argv[2] === 'compose';
+    // Declaring the other commands would take a tenth of the time of `compose ps`.
+    await program(isCompose ? addComposeCommands : addAllCommands)
+      // So that `compose exec web node --version` is not Nestor's flag.
+      .enablePositionalOptions(isCompose)
       .parseAsync([...argv]);
     return 0;
   } catch (error) {
@@ -48,12 +50,19 @@ export async function runCli(argv: readonly string[]): Promise<number> {
 }
 
 /** The tree of all commands. */
-export function program(): Command {
+export function program(addCommands = addAllCommands): Command {
   const root = new Command('nestor')
     .description('Kubernetes for a laptop, for tests, and for a few servers. Start with: nestor up')
     .version(`nestor ${version}`, '-V, --version', 'print the version')
     .exitOverride()
     .showHelpAfterError('(nestor --help lists the commands)');
+  addCommands(root);
+  addClusterOptions(root);
+  groupCommands(root);
+  return root.hook('preAction', (_, command) => selectCluster(command));
+}
+
+function addAllCommands(root: Command): void {
   addClusterCommands(root);
   addMonitoringCommands(root);
   addDiagnosisCommands(root);
@@ -78,7 +87,4 @@ export function program(): Command {
     root.command('pki').description('keys and certificates of servers, and of components in separate processes'),
   );
   addGeneralCommands(root);
-  addClusterOptions(root);
-  groupCommands(root);
-  return root.hook('preAction', (_, command) => selectCluster(command));
 }

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { type ClusterAccess, createKubeconfigClient, KubeconfigError, loadKubeconfig } from '#client';
 import {
+  ask,
   commandFor,
   dataDirectory,
   type DataDirectory,
@@ -35,7 +36,14 @@ export async function withCluster<T>(options: ClusterOptions, use: (cluster: Clu
   });
   const warn = warningPrinter();
   const onWarning = (text: string): void => warn(undefined, text);
-  const client = createKubeconfigClient(access, { userAgent: 'nestor-compose', onWarning });
+  // On this machine, another TLS handshake takes longer than waiting for a free connection.
+  const connections = directory && 2;
+  const client = createKubeconfigClient(access, {
+    userAgent: 'nestor-compose',
+    onWarning,
+    connections,
+    isShortLived: true,
+  });
   try {
     return await use({ client, access, local: directory && localCluster(directory) });
   } catch (error) {
@@ -93,6 +101,9 @@ export function localCluster(directory: DataDirectory): LocalCluster {
     },
     async readListenAddress() {
       if (![directory.containerFile, userNamespaceOf(directory)].some(existsSync)) return undefined;
+      // Asking the cluster saves loading the settings of all components.
+      const report = existsSync(directory.containerFile) ? undefined : await ask(directory.socket, 'report');
+      if (report?.settings !== undefined) return report.settings['listenAddress'] ?? '127.0.0.1';
       const { loopback, resolveConfig } = await import('../../../composition/index.js');
       return (await resolveConfig(directory, {}, {})).config.options.listenAddress ?? loopback;
     },

@@ -1,14 +1,18 @@
 import { type DockerVersion } from 'dockerode';
-import { sendRequest } from '#http';
+import { type HttpResponse, sendRequest } from '#http';
 import { dialEngine, type EngineAddress } from './engine-address';
 
-/** Asks an engine for its version without loading dockerode. Rejects with the system's error if nothing responds on the socket. */
-export async function engineVersion(address: EngineAddress): Promise<DockerVersion> {
+/** Sends a GET to an engine without loading dockerode. Rejects with the system's error if nothing responds on the socket. */
+export function askEngine(address: EngineAddress, path: string): Promise<HttpResponse> {
   const options = { timeoutMs: 30_000, createConnection: () => dialEngine(address) };
   // The host in the URL is a placeholder, so it must not appear in messages.
-  const { status, text } = await sendRequest('http://localhost/version', options).catch((error: Error) => {
+  return sendRequest(`http://localhost${path}`, options).catch((error: Error) => {
     throw error.cause;
   });
+}
+
+export async function engineVersion(address: EngineAddress): Promise<DockerVersion> {
+  const { status, text } = await askEngine(address, '/version');
   if (status !== 200) throw new Error(`the engine returned with status ${status} when asked for its version`);
   return JSON.parse(text) as DockerVersion;
 }

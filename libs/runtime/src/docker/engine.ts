@@ -1,9 +1,9 @@
-import { type DockerVersion } from 'dockerode';
+import { type DockerVersion, type ImageInspectInfo } from 'dockerode';
 import { RuntimeError, type RuntimeErrorCode } from '../container-runtime';
 import { DockerApi } from './docker-api';
 import { connectDockerode } from './dockerode';
 import { type EngineAddress, engineOfHost } from './engine-address';
-import { engineName, engineVersion, negotiateApiVersion } from './engine-version';
+import { askEngine, engineName, engineVersion, negotiateApiVersion } from './engine-version';
 import { messageOf, toRuntimeError } from './errors';
 
 /** By address. Podman asks the package manager for each response, which takes a second. It accepts any version of the API. */
@@ -24,6 +24,15 @@ export class Engine {
     } catch (error) {
       throw toRuntimeError(error, 'unavailable');
     }
+  }
+
+  /** All versions of the API have these fields, so an image that exists needs neither the client nor the engine's version. */
+  async inspectImage(name: string): Promise<Pick<ImageInspectInfo, 'Id' | 'Config'>> {
+    const response = await askEngine(this.address, `/images/${name}/json`).catch((error: unknown) => {
+      throw toRuntimeError(error, 'unavailable');
+    });
+    if (response.status === 200) return JSON.parse(response.text) as ImageInspectInfo;
+    return this.call((docker) => docker.inspectImage(name), 'image-not-found');
   }
 
   /** @param fallback the error's code when neither its status nor its message determines one */

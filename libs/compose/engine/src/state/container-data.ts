@@ -14,7 +14,10 @@ export async function findDataAtRisk({ cluster, objects }: Session): Promise<Map
 }
 
 /** The `VOLUME`s whose data is in the only running container of a service, by the label of the service. */
-export async function findContainerData(objects: ProjectObjects, images: LocalImages): Promise<Map<string, string[]>> {
+export async function findContainerData(
+  objects: ProjectObjects,
+  images: Pick<LocalImages, 'isEngine' | 'inspect'>,
+): Promise<Map<string, string[]>> {
   const pods = (await objects.list(resources.pods))
     .filter(({ metadata }) => metadata?.deletionTimestamp === undefined && !metadata?.labels?.[roleLabel])
     .filter(({ status }) => status?.phase !== 'Failed' && status?.phase !== 'Succeeded')
@@ -33,7 +36,7 @@ export async function findContainerData(objects: ProjectObjects, images: LocalIm
 export function unmountedPaths(
   volumes: readonly string[] | undefined,
   container: DeepReadonly<Container> | undefined,
-  { isEngine }: LocalImages,
+  { isEngine }: Pick<LocalImages, 'isEngine'>,
 ): string[] {
   const mounts = (container?.volumeMounts ?? []).map(({ mountPath }) => mountPath);
   const isMounted = (path: string): boolean =>

@@ -12,21 +12,16 @@ const automaticObjects = ['ServiceAccount/default', 'ConfigMap/kube-root-ca.crt'
 export async function ensureNamespace(objects: ProjectObjects, manifest: Manifest): Promise<void> {
   const { client, namespace: name } = objects;
   const read = () => ignoring(client.get(resources.namespaces, { namespace: '', name }), 'NotFound');
-  const ensure = async (): Promise<void> => {
-    await objects.waitUntil(
-      `namespace/${name}`,
-      'gone',
-      async () => (await read())?.metadata?.deletionTimestamp === undefined,
-    );
-    if ((await read()) === undefined) await ignoring(client.create(resources.namespaces, manifest), 'AlreadyExists');
-  };
-  if (
-    (await ignoring(
-      read().then(() => true),
+  const ensure = async (): Promise<boolean> => {
+    const found = await ignoring(
+      read().then((namespace) => ({ namespace })),
       'Forbidden',
-    )) === true
-  )
-    await ensure();
+    );
+    if (found !== undefined && found.namespace === undefined)
+      await ignoring(client.create(resources.namespaces, manifest), 'AlreadyExists');
+    return found?.namespace?.metadata?.deletionTimestamp === undefined;
+  };
+  await objects.waitUntil(`namespace/${name}`, 'gone', ensure);
 }
 
 /** Deletes the namespace if `up` has created it, and if it is known to be empty. Resolves with whether it did. */

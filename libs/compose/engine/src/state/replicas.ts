@@ -15,11 +15,13 @@ export interface ReplicaPod {
 
 /** The pods of the named services, or of all. */
 export async function replicaPods(objects: ProjectObjects, named: readonly string[] = []): Promise<ReplicaPod[]> {
+  return selectReplicas(await objects.list(resources.pods), named);
+}
+
+export function selectReplicas(all: readonly LivePod[], named: readonly string[]): ReplicaPod[] {
   const order = (pod: LivePod): string =>
     [serviceOf(pod), pod.metadata?.creationTimestamp, pod.metadata?.name].join(' ');
-  const pods = (await objects.list(resources.pods))
-    .flatMap(splitByService)
-    .toSorted((a, b) => compareText(order(a), order(b)));
+  const pods = all.flatMap(splitByService).toSorted((a, b) => compareText(order(a), order(b)));
   return [...groupBy(pods, (pod) => serviceOf(pod) ?? '')]
     .filter(([service]) => service !== '' && (named.length === 0 || named.map(labelValue).includes(service)))
     .flatMap(([service, own]) => own.map((pod, index) => ({ service, index: index + 1, pod })));
@@ -27,6 +29,7 @@ export async function replicaPods(objects: ProjectObjects, named: readonly strin
 
 /** Rejects with `UserError` or `ComposeError` for a name that is neither in the cluster nor in the files */
 export async function checkServiceNames({ objects, source }: Session, named: readonly string[]): Promise<void> {
+  if (named.length === 0) return;
   const running = (await replicaPods(objects)).map(({ service }) => service);
   const [missing, ...others] = named.filter((name) => !running.includes(labelValue(name)));
   if (missing === undefined) return;

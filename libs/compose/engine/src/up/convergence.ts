@@ -69,7 +69,9 @@ export class Convergence {
     await keepOldestPods(objects, live, (workload as Deployment).spec?.replicas ?? 1);
     // With the annotations that the pods have, a new number of replicas replaces none of them.
     const scaled = this.annotate(service, live.spec?.template.metadata?.annotations);
-    const change = await objects.apply(workload, isCurrent(live, workload) ? undefined : scaled);
+    const forced = isCurrent(live, workload) ? undefined : scaled;
+    const isKept = forced === undefined && objects.isFromTheseFiles(live) && !live.metadata?.deletionTimestamp;
+    const change = isKept ? 'unchanged' : await objects.apply(workload, forced);
     const images = this.imagesOf(service);
     if (images && !live.metadata?.annotations?.[imagesAnnotation])
       await objects.patch(live, { metadata: { annotations: { [imagesAnnotation]: images } } });

@@ -32,8 +32,14 @@ export async function findImageVolumes(
   images: LocalImages,
   { project, objects, copier, warn, pull }: ImageVolumesRequest,
 ): Promise<ImageVolumes> {
-  const read = (image = '') => images.inspect(image);
-  const containerData = await findContainerData(objects, images);
+  // Services often share an image. After a pull, it is read again.
+  const inspections = new Map<string, ReturnType<LocalImages['inspect']>>();
+  const read = (image = '') => {
+    const inspection = inspections.get(image) ?? images.inspect(image);
+    inspections.set(image, inspection);
+    return inspection;
+  };
+  const containerData = await findContainerData(objects, { isEngine: images.isEngine, inspect: read });
   const found: ImageVolumes = {
     claimed: new Map(),
     inContainer: new Map(),
@@ -45,7 +51,7 @@ export async function findImageVolumes(
     const containers = pullPod.spec?.containers.map((one) => ({ ...one, imagePullPolicy })) ?? [];
     const pod = { ...pullPod, spec: { ...pullPod.spec, containers } };
     const present = imagePullPolicy === 'Always' && build === undefined ? undefined : await read(container.image);
-    const image = present ?? (await copier.run(name, pod).then(() => read(container.image)));
+    const image = present ?? (await copier.run(name, pod).then(() => images.inspect(container.image ?? '')));
     if (image === undefined)
       return warn(
         undefined,

@@ -80,7 +80,7 @@ export class Planner {
   }
 
   private async check(plan: Plan): Promise<void> {
-    const { objects, target } = this.given;
+    const { objects, target, existing } = this.given;
     const manifests = [...plan.objects, ...plan.services.map(({ workload }) => workload)];
     if (jsonEquals(manifests, this.checked)) return;
     if (target.local !== undefined && target.isSimulated !== true) await checkFreePorts(objects, manifests);
@@ -88,7 +88,10 @@ export class Planner {
     const found = await Promise.all(plan.externals.map(({ kind, name }) => objects.find(kind, name)));
     throwAll(plan.externals.filter((_, index) => found[index] === undefined).map(({ error }) => error));
     if (isDeployed(target)) await this.checkAdmission(plan, manifests);
-    for (const result of await Promise.allSettled(manifests.map((manifest) => objects.check(manifest))))
+    const isUnchanged = (one: Manifest) =>
+      existing.some((live) => objectId(live) === objectId(one) && isCurrent(live, one));
+    const changed = manifests.filter((one) => !isUnchanged(one));
+    for (const result of await Promise.allSettled(changed.map((manifest) => objects.check(manifest))))
       if (result.status === 'rejected') throw result.reason;
     this.checked = manifests;
   }
