@@ -5,7 +5,9 @@ const EXIT_GRACE_MS = 2_000;
 // Keep running when the reader of the output exits, as in `nestor up | head`, or the output is a file on a full disk.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', ignoreLostOutput);
 
-function ignoreLostOutput(error: NodeJS.ErrnoException): void {
+function ignoreLostOutput(this: NodeJS.WriteStream, error: NodeJS.ErrnoException): void {
+  // The terminal was closed. A command that handles SIGHUP still has to clean up.
+  if (this.isTTY && error.code === 'EIO') return;
   if (!['EPIPE', 'ENOSPC', 'EDQUOT'].includes(error.code ?? '')) throw error;
 }
 

@@ -77,8 +77,10 @@ export function describeDailyCommands(cluster: NestorCluster): void {
       const watcher = spawn(process.execPath, [nestor, 'compose', 'watch'], {
         cwd,
         env,
-        stdio: ['ignore', 'ignore', 'inherit'],
+        stdio: ['ignore', 'ignore', 'pipe'],
       });
+      let problems = '';
+      watcher.stderr.on('data', (chunk) => (problems += String(chunk)));
       const read = () => cluster.kubectl('exec', '-n', 'daily', 'deploy/web', '--', 'grep', '-r', '.', '/app', '/tmp');
       const expectFiles = (text: string) => eventually(async () => expect(await read()).toBe(text), 30_000);
       try {
@@ -87,6 +89,11 @@ export function describeDailyCommands(cluster: NestorCluster): void {
         await expectFiles('/app/moved/ä:two\n/tmp/at-start:old\n');
         expect(await sh('compose exec web stat -c %u:%g /app/moved /app/moved/ä')).toBe('7:7\n7:7\n');
         await expect(sh('compose watch')).rejects.toThrow('already runs for web');
+        // A file cannot replace a directory that has content.
+        await sh('compose exec -u 0 web mkdir -p /app/blocked/inside; echo lost >src/blocked; echo three >src/moved/ä');
+        await expectFiles('/app/moved/ä:three\n/tmp/at-start:old\n');
+        expect(problems).toContain('skipping /app/blocked until the next save');
+        await sh('rm src/blocked; echo two >src/moved/ä');
         await sh('echo new >saved; mv saved motd');
         await expectFiles('/app/moved/ä:two\n/tmp/at-start:new\n');
       } finally {

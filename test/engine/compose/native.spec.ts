@@ -22,6 +22,14 @@ describeWith(shopNeeds, 'a Compose project without an engine', () => {
       await expect(up).rejects.toThrow('proxy cannot publish port 28082: it is in use');
     });
 
+    it('names the pod of another project that has a port', async () => {
+      const file = join(shop.directory, 'other.yaml');
+      writeFileSync(file, 'services: { web: { image: web, ports: ["28080:80"] } }');
+      await expect(cluster.nestor('compose', '-p', 'other', '-f', file, 'up')).rejects.toThrow(
+        /port 28080: the pod \S+ in the namespace shop has the port/,
+      );
+    });
+
     it('keeps the data of a named volume after down', async () => {
       await shop.compose('down');
       await shop.compose('up', 'db');

@@ -66,7 +66,7 @@ export async function runAttached(
     resize(stdout.columns, stdout.rows);
   };
   const brokenPipe = new AbortController();
-  stdout.on('error', () => brokenPipe.abort());
+  for (const stream of [stdin, stdout]) stream.on('error', () => brokenPipe.abort());
   const container = pod.spec?.containers[0]?.name ?? '';
   const streams = { stdin, stdout, stderr, ...(hasTerminal && { onTerminal }) };
   try {
@@ -77,7 +77,7 @@ export async function runAttached(
       signal: AbortSignal.any([brokenPipe.signal, ...(signal ? [signal] : [])]),
     });
   } catch (error) {
-    // The reader has gone. A shell reports that as 128 + SIGPIPE.
+    // The reader or the terminal has gone. A shell reports that as 128 + SIGPIPE.
     if (brokenPipe.signal.aborted) throw new ChildExit(141);
     throw new UserError(`cannot run the command: ${errorMessage(error)}`);
   } finally {

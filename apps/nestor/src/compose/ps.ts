@@ -12,7 +12,9 @@ interface PsOptions extends ClusterOptions {
 }
 
 export async function ps(named: readonly string[], options: PsOptions): Promise<void> {
-  const all = await withRunningProject(options, (session) => listReplicas(session, named));
+  const all = await withRunningProject(options, (session) =>
+    listReplicas(session, named, { withOneOffs: options.all }),
+  );
   const replicas = all.filter(({ State }) => options.all === true || State !== 'exited');
   for (const line of linesOf(replicas, options)) console.log(line);
 }

@@ -130,10 +130,18 @@ function jobSpecOf(context: ServiceContext, { metadata, spec }: Required<PodTemp
   // Without `up`, nothing waits for the dependencies, so the Job tries again until they are there.
   const mayStartEarly = !target.isManaged && Object.keys(dependenciesOf(service)).length > 0;
   const withoutRestarts = mayStartEarly ? ATTEMPTS_WITHOUT_ORDER : 0;
+  const backoffLimit = isRestarted ? (maxAttempts ?? UNLIMITED) : withoutRestarts;
+  // With a limit, each attempt gets a pod, because Kubernetes would delete the only one with its log.
+  const pod = { restartPolicy: isRestarted && !maxAttempts ? 'OnFailure' : 'Never', ...spec };
+  const counts = replicas !== 1 && { completions: replicas, parallelism: replicas };
+  if (replicas <= 1 || pod.restartPolicy !== 'Never')
+    return { ...counts, backoffLimit, template: { metadata, spec: pod } };
+  // A Job that reaches its own limit deletes the replicas that still run, so each replica gets a limit.
   return {
-    ...(replicas !== 1 && { completions: replicas, parallelism: replicas }),
-    backoffLimit: isRestarted ? (maxAttempts ?? UNLIMITED) : withoutRestarts,
-    // With a limit, each attempt gets a pod, because Kubernetes would delete the only one with its log.
-    template: { metadata, spec: { restartPolicy: isRestarted && !maxAttempts ? 'OnFailure' : 'Never', ...spec } },
+    ...counts,
+    completionMode: 'Indexed',
+    backoffLimitPerIndex: backoffLimit,
+    // An indexed Job overwrites `hostname`.
+    template: { metadata, spec: { hostnameOverride: spec.hostname, ...pod } },
   };
 }

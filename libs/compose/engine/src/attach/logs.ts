@@ -19,6 +19,8 @@ export interface LogsOptions {
   readonly logPrefix: boolean;
 }
 
+type LogQuery = Partial<Record<'follow' | 'previous', boolean>>;
+
 const LAST_LINES_MS = 2000;
 const NEW_CONTAINERS_POLL_MS = 1000;
 
@@ -32,10 +34,10 @@ export async function copyLogs(session: Session, named: readonly string[], optio
   let { tail } = options;
   let known = new Set<string | undefined>();
   try {
-    if (options.follow !== true) for (const replica of replicas) await printer.print(replica, tail);
+    if (options.follow !== true) for (const replica of replicas) await printer.printWithCrash(replica, tail, known);
     while (options.follow === true && !printer.isStopped) {
       for (const replica of replicas.filter((one) => !known.has(containerIdOf(one))))
-        printer.print(replica, tail).catch((error) => reporter.sayProblem(errorMessage(error)));
+        printer.printWithCrash(replica, tail, known).catch((error) => reporter.sayProblem(errorMessage(error)));
       known = new Set(replicas.map(containerIdOf));
       // The log of a container that starts later is printed in full.
       tail = undefined;
@@ -100,25 +102,48 @@ export class LogPrinter {
     this.abort.abort();
   }
 
-  async print(replica: ReplicaPod, tail: number | undefined): Promise<void> {
-    const { signal } = this.abort;
-    const { access } = this.session.cluster;
+  /** Starts with the container before the last restart, unless its ID is among `printed`. Nodes keep no older ones. */
+  async printWithCrash(replica: ReplicaPod, tail: number | undefined, printed: ReadonlySet<unknown>): Promise<void> {
+    const crashed = replica.pod.status?.containerStatuses?.[0]?.lastState?.terminated?.containerID;
+    if (crashed !== undefined && crashed !== containerIdOf(replica) && !printed.has(crashed)) {
+      let remaining = tail ?? Infinity;
+      if (remaining < Infinity) await this.read(replica, tail, { follow: false }, () => remaining--);
+      await this.print(replica, Math.max(0, remaining), { previous: true, follow: false }).catch((error: unknown) =>
+        this.session.reporter.sayProblem(`Warning: ${errorMessage(error)}`),
+      );
+    }
+    await this.print(replica, tail);
+  }
+
+  async print(replica: ReplicaPod, tail: number | undefined, overrides: LogQuery = {}): Promise<void> {
     const { stdout } = this.session.reporter;
     const prefix = this.options.logPrefix ? `${replicaName(replica).padEnd(this.prefixWidth)}  | ` : '';
+    await this.read(replica, tail, overrides, async (line) => {
+      if (!stdout.write(`${prefix}${line}\n`)) await once(stdout, 'drain', { signal: this.abort.signal });
+    });
+  }
+
+  private async read(
+    replica: ReplicaPod,
+    tail: number | undefined,
+    overrides: LogQuery,
+    use: (line: string) => unknown,
+  ) {
+    const { signal } = this.abort;
+    const { access } = this.session.cluster;
     try {
       const { get } = access.server.startsWith('https:') ? https : http;
-      const request = get(this.urlOf(replica, tail), { ...(await streamOptionsOf(access)), signal });
+      const request = get(this.urlOf(replica, tail, overrides), { ...(await streamOptionsOf(access)), signal });
       const [response] = (await once(request, 'response')) as [IncomingMessage];
       if (response.statusCode !== 200) throw new Error(messageOfResponse(await text(response)));
-      for await (const line of streamLines(response))
-        if (!stdout.write(`${prefix}${line}\n`)) await once(stdout, 'drain', { signal });
+      for await (const line of streamLines(response)) await use(line);
     } catch (error) {
       if (!this.isStopped)
         throw new UserError(`cannot read the log of ${replicaName(replica)}: ${errorMessage(error)}`);
     }
   }
 
-  private urlOf({ pod }: ReplicaPod, tail: number | undefined): URL {
+  private urlOf({ pod }: ReplicaPod, tail: number | undefined, overrides: LogQuery): URL {
     const { follow: isFollowed, timestamps, since } = this.options;
     const url = podUrl(this.session.cluster.access, pod, 'log');
     const query = {
@@ -127,6 +152,7 @@ export class LogPrinter {
       timestamps,
       tailLines: Number.isFinite(tail) ? tail : undefined,
       sinceTime: since === undefined ? undefined : formatTime(since),
+      ...overrides,
     };
     for (const [name, value] of Object.entries(query))
       if (value !== undefined) url.searchParams.set(name, String(value));

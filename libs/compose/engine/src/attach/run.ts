@@ -55,7 +55,7 @@ class OneOffRun {
   ) {}
 
   async run(options: RunOptions): Promise<number | undefined> {
-    const stopForwarding = this.terminal.onSignal((signal) => this.forward(signal));
+    const stopForwarding = this.terminal.onSignal((signal) => void this.forward(signal));
     try {
       if (options.detach !== true) return await this.attach();
       await this.waitForStart();
@@ -71,13 +71,19 @@ class OneOffRun {
     }
   }
 
-  /** A process with PID 1 may ignore the signal, so the third one removes the pod. */
-  private forward(signal: NodeJS.Signals): void {
-    this.signals += 1;
-    if (!this.hasStarted || this.signals === 3) return this.abort.abort();
-    this.session.objects
-      .patch(this.pod, { metadata: { annotations: signalRequest(signal, [this.pod]) } })
-      .catch((error: unknown) => this.session.reporter.sayProblem(`Cannot send ${signal}: ${errorMessage(error)}`));
+  /** A process with PID 1 may ignore signals, so the third SIGINT or SIGTERM removes the pod. */
+  private async forward(signal: NodeJS.Signals): Promise<void> {
+    const { objects, reporter } = this.session;
+    if (signal === 'SIGINT' || signal === 'SIGTERM') this.signals += 1;
+    if (this.signals === 3) return this.abort.abort();
+    try {
+      // The container may have started since the last poll.
+      const pod = await objects.find('Pod', this.pod.metadata?.name);
+      if (podStateOf(pod ?? {}, 0).state === 'created') return this.abort.abort();
+      await objects.patch(this.pod, { metadata: { annotations: signalRequest(signal, [this.pod]) } });
+    } catch (error) {
+      reporter.sayProblem(`Cannot send ${signal}: ${errorMessage(error)}`);
+    }
   }
 
   private async attach(): Promise<number> {

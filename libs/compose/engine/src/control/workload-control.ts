@@ -136,8 +136,12 @@ export async function startWorkload(objects: ProjectObjects, workload: LiveWorkl
   if (workload.kind === 'Job') {
     const isFinished = ['Complete', 'Failed'].some((type) => isConditionTrue((workload as Job).status, type));
     const hasEnded = isStopped(workload) || isFinished || (pods.length > 0 && pods.every(hasExited));
+    const running = pods.filter((pod) => !hasExited(pod));
     if (hasEnded) await repeatJob(objects, workload);
-    return hasEnded;
+    else if (running.length < Math.min(pods.length, (workload as Job).spec?.completions ?? 1))
+      await repeatExitedReplicas(objects, workload);
+    else return false;
+    return true;
   }
   if (!isStopped(workload)) {
     // A member of a shared pod that has completed is no reason to restart the others.
@@ -161,6 +165,19 @@ async function repeatJob(objects: ProjectObjects, job: LiveWorkload): Promise<vo
   await objects.client.create(resources.jobs, toStartedManifest(job));
 }
 
+/** The copy of the Job has the same selector, and so adopts the replicas that still run. */
+async function repeatExitedReplicas(objects: ProjectObjects, job: LiveWorkload): Promise<void> {
+  const { client, namespace } = objects;
+  const { metadata } = toStartedManifest(job);
+  const { name, annotations } = metadata;
+  // With the Job's annotations, `down` finds the pods even if this command is interrupted.
+  for (const pod of await listPods(objects, job)) await objects.patch(pod, { metadata: { annotations } });
+  await client.delete(resources.jobs, { namespace, name }, { propagationPolicy: 'Orphan' });
+  await objects.waitUntil(shownName(job), 'gone', async () => (await objects.find('Job', name)) === undefined);
+  await objects.remove((await listPods(objects, job)).filter(hasExited));
+  await client.create(resources.jobs, { metadata, spec: { ...(job.spec as JobSpec), manualSelector: true } });
+}
+
 /** A copy of an object without what controllers and `stop` have added. */
 export function toStartedManifest(live: LiveObject): Manifest {
   const { status: _, metadata, ...rest } = structuredClone(live) as Manifest & Job;
@@ -171,6 +188,7 @@ export function toStartedManifest(live: LiveObject): Manifest {
   if (replicas) spec.replicas = Number(replicas);
   delete spec.paused;
   delete spec.suspend;
+  delete spec.manualSelector;
   delete pod.nodeSelector?.[stoppedKey];
   if (jsonEquals(pod.nodeSelector, {})) delete pod.nodeSelector;
   if (live.kind === 'Job') delete spec.selector;

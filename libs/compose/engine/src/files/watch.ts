@@ -24,9 +24,11 @@ import { WatchedFiles } from './watched-files';
 
 /** An editor saves a file in several steps. */
 const SETTLE_MS = 50;
-/** How soon a new container gets the synced files, and a failed sync is repeated. */
+/** How soon a new container gets the synced files, and an unreachable one is tried again. */
 const CHECK_MS = 2000;
 const PATHS_PER_COMMAND = 20;
+/** Bounds the search for the paths of a batch that fail. */
+const MAX_SINGLE_FAILURES = 20;
 
 interface WatchRequest {
   /** The services that the user has named. */
@@ -216,21 +218,43 @@ class ServiceWatcher {
       current.set(id, this.containers.get(id) ?? (await this.open(pod)));
     }
     this.containers = current;
-    for (const { files, user, pending } of current.values()) {
+    for (const container of current.values()) {
       // Writing to a bind mount would change the user's own files.
-      const paths = [...pending].filter((path) => this.mountTypeAt(path) !== 'bind').sort();
-      const holdsMount = (path: string) => this.service.volumes?.some(({ target }) => isWithin(target, path, '/'));
-      const gone = new Set(paths.filter((path) => this.synced.get(path) === undefined && !holdsMount(path)));
-      const roots = [...gone].filter((path) => !gone.has(posix.dirname(path)));
-      while (roots.length > 0) await files.run(['rm', '-rf', ...roots.splice(0, PATHS_PER_COMMAND)]);
-      const written = paths
-        .map((path) => [path.slice(1), this.synced.get(path) ?? ''] as const)
-        .filter(([, file]) => file !== '');
-      if (written.length > 0) await files.extract('/', packFiles(written, user));
-      if (paths.length > 0)
-        this.session.reporter.say(`Synced ${countOf(paths.length, 'change')} to service "${this.name}"`);
-      pending.clear();
+      const paths = [...container.pending].filter((path) => this.mountTypeAt(path) !== 'bind').sort();
+      const failed: string[] = [];
+      await this.writeOrSplit(container, paths, failed);
+      const count = paths.length - failed.length;
+      if (count > 0) this.session.reporter.say(`Synced ${countOf(count, 'change')} to service "${this.name}"`);
+      container.pending.clear();
     }
+  }
+
+  /** Halves a batch that fails, so that one path holds up no other. Rejects only if the container cannot be reached. */
+  private async writeOrSplit(container: SyncedContainer, paths: readonly string[], failed: string[]): Promise<void> {
+    try {
+      await this.write(container, paths);
+    } catch (error) {
+      if (paths.length > 1 && failed.length < MAX_SINGLE_FAILURES) {
+        const middle = Math.floor(paths.length / 2);
+        await this.writeOrSplit(container, paths.slice(0, middle), failed);
+        return this.writeOrSplit(container, paths.slice(middle), failed);
+      }
+      await container.files.isDirectory('/');
+      for (const path of paths) failed.push(path);
+      const what = this.session.reporter.escape(paths.length === 1 ? paths.join() : `${paths[0]} to ${paths.at(-1)}`);
+      this.report(new UserError(`skipping ${what} until the next save: ${this.request.describeError(error)}`));
+    }
+  }
+
+  private async write({ files, user }: SyncedContainer, paths: readonly string[]): Promise<void> {
+    const holdsMount = (path: string) => this.service.volumes?.some(({ target }) => isWithin(target, path, '/'));
+    const gone = new Set(paths.filter((path) => this.synced.get(path) === undefined && !holdsMount(path)));
+    const roots = [...gone].filter((path) => !gone.has(posix.dirname(path)));
+    while (roots.length > 0) await files.run(['rm', '-rf', ...roots.splice(0, PATHS_PER_COMMAND)]);
+    const written = paths
+      .map((path) => [path.slice(1), this.synced.get(path) ?? ''] as const)
+      .filter(([, file]) => file !== '');
+    if (written.length > 0) await files.extract('/', packFiles(written, user));
   }
 
   private async runHook({

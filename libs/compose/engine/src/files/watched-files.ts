@@ -48,6 +48,7 @@ export class WatchedFiles {
   private readonly versions = new Map<string, string>();
   private readonly watchers = new Map<string, FSWatcher>();
   private readonly touched = new Set<string>();
+  private readonly unreadable = new Set<string>();
   private readonly ignored: Patterns[];
   private readonly included?: Patterns;
 
@@ -79,6 +80,8 @@ export class WatchedFiles {
       for (const one of [...this.scan(path), ...known])
         if (before.get(one) !== this.versions.get(one)) changes.add(one);
     }
+    for (const root of this.unreadable) for (const path of changes) if (isWithin(path, root)) changes.delete(path);
+    this.unreadable.clear();
     this.touched.clear();
     return [...changes].filter(
       (path) => !this.ignored.some((one) => one.matches(path)) && (this.included?.matches(path) ?? true),
@@ -103,7 +106,12 @@ export class WatchedFiles {
       this.watch(path);
       for (const name of readdirSync(path)) yield* this.scan(join(path, name));
     } catch (error) {
-      if (!['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+      const { code = '' } = error as NodeJS.ErrnoException;
+      if (['ENOENT', 'ENOTDIR'].includes(code)) return;
+      if (!['EACCES', 'EPERM'].includes(code)) throw error;
+      // An unreadable path neither hides other changes nor counts as deleted.
+      this.unreadable.add(path);
+      this.onEvent(error as Error);
     }
   }
 

@@ -1,7 +1,7 @@
 import { type Pod } from '#api';
-import { unhealthyAfterAnnotation } from '#compose';
+import { oneOffLabel, unhealthyAfterAnnotation } from '#compose';
 import { type DeepReadonly } from '#machinery';
-import { staysExited } from '#pods';
+import { type HostPort, hostPortsConflict, hostPortsOf, isPodTerminal, staysExited } from '#pods';
 
 export type LivePod = DeepReadonly<Pod>;
 
@@ -37,4 +37,16 @@ export function podStateOf({ metadata, status }: LivePod, now: number): PodState
   if (container.ready) return { state: 'running', health: 'healthy', restarts };
   const isOverdue = now - Date.parse(container.state.running.startedAt ?? '') > Number(unhealthyAfter);
   return { state: 'running', health: isOverdue ? 'unhealthy' : 'starting', restarts };
+}
+
+/** Names the pod that has one of these ports, and what to do. Undefined if none of `pods` has one. */
+export function describePortHolder(ports: readonly HostPort[], pods: readonly LivePod[]): string | undefined {
+  const holder = pods
+    .filter((pod) => pod.spec?.nodeName && !isPodTerminal(pod) && !pod.metadata?.deletionTimestamp)
+    .find((pod) => hostPortsConflict(ports, hostPortsOf(pod)));
+  if (holder === undefined) return undefined;
+  const { name, namespace, labels } = holder.metadata ?? {};
+  return labels?.[oneOffLabel] === undefined
+    ? `the pod ${name} in the namespace ${namespace} has the port; stop its service, or change ports`
+    : `the pod ${name} of nestor compose run has the port; kubectl -n ${namespace} delete pod ${name} ends it`;
 }

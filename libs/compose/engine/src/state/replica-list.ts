@@ -1,12 +1,12 @@
 import { resources, type Service } from '#api';
 import { type ObjectClient } from '#client';
-import { projectLabel, roleLabel, serviceLabel } from '#compose';
-import { compareText, type DeepReadonly, groupBy, UserError } from '#machinery';
+import { labelValue, oneOffLabel, projectLabel, roleLabel, serviceLabel } from '#compose';
+import { compareText, countOf, type DeepReadonly, groupBy, UserError } from '#machinery';
 import { hostPortsOf } from '#pods';
 import { splitByService } from './pod-members';
 import { type LivePod, type PodState, podStateOf } from './pod-state';
 import { serviceOf } from './project-objects';
-import { checkServiceNames, replicaPods, requireRunningPods } from './replicas';
+import { checkServiceNames, requireRunningPods, selectReplicas } from './replicas';
 import { type Session } from './session';
 
 const anyAddress = '0.0.0.0';
@@ -36,17 +36,25 @@ export interface Replica {
 }
 
 /** The replicas of the named services, or of all. Also those that have exited. */
-export async function listReplicas(session: Session, named: readonly string[] = []): Promise<Replica[]> {
+export async function listReplicas(
+  session: Session,
+  named: readonly string[] = [],
+  { withOneOffs = false } = {},
+): Promise<Replica[]> {
   const { objects, cluster } = session;
   await checkServiceNames(session, named);
   const address = (await cluster.local?.readListenAddress()) ?? anyAddress;
   const onMachine = (port: Publisher): Publisher => (port.URL === anyAddress ? { ...port, URL: address } : port);
   const services = await objects.list(resources.services);
-  const forwarders = (await objects.list(resources.pods)).filter(({ metadata }) => metadata?.labels?.[roleLabel]);
-  return (await replicaPods(objects, named)).map(({ service, pod }) => {
+  const pods = await objects.list(resources.pods);
+  const forwarders = pods.filter(({ metadata }) => metadata?.labels?.[roleLabel]);
+  const oneOffs = (withOneOffs ? pods : [])
+    .map((pod) => ({ pod, service: pod.metadata?.labels?.[oneOffLabel] ?? '' }))
+    .filter(({ service }) => (named.length === 0 ? service !== '' : named.map(labelValue).includes(service)));
+  return [...selectReplicas(pods, named), ...oneOffs].map(({ service, pod }) => {
     const state = podStateOf(pod, objects.clock.now());
     const shared = services
-      .filter((one) => serviceOf(one) === service && one.spec?.ports?.[0]?.name !== 'domain')
+      .filter((one) => serviceOf(one) === serviceOf(pod) && one.spec?.ports?.[0]?.name !== 'domain')
       .flatMap((one) => sharedPortsOf(one, forwarders));
     const publishers = state.state === 'exited' ? [] : [...ownPortsOf(pod), ...shared].map(onMachine);
     return {
@@ -59,7 +67,7 @@ export async function listReplicas(session: Session, named: readonly string[] = 
       State: state.state,
       Health: state.health ?? '',
       ExitCode: state.exitCode ?? 0,
-      Status: formatStatus(state),
+      Status: formatStatus(state, pod, objects.clock.now()),
       Ports: publishers.map((one) => `${one.URL}:${one.PublishedPort}->${one.TargetPort}/${one.Protocol}`).join(', '),
       Publishers: publishers,
     };
@@ -107,12 +115,28 @@ export async function listProjects(
   });
 }
 
-function formatStatus({ state, health, exitCode, reason }: PodState): string {
-  const word = { created: 'Created', running: 'Up', restarting: 'Restarting', exited: 'Exited', removing: 'Removing' }[
-    state
-  ];
+/** Docker's text, such as `Up 5 seconds (healthy)` or `Exited (1) 2 minutes ago`, and the number of restarts. */
+function formatStatus({ state, health, exitCode, reason, restarts }: PodState, pod: LivePod, now: number): string {
+  const words = { created: 'Created', running: 'Up', restarting: 'Restarting', exited: 'Exited', removing: 'Removing' };
   const detail = health === 'starting' ? 'health: starting' : (health ?? exitCode ?? reason);
-  return detail === undefined ? word : `${word} (${detail})`;
+  const { state: current, lastState } = pod.status?.containerStatuses?.[0] ?? {};
+  const startedAt = state === 'running' && current?.running?.startedAt;
+  const endedAt = exitCode !== undefined && (current?.terminated ?? lastState?.terminated)?.finishedAt;
+  const parts = [
+    words[state],
+    startedAt && formatTimeSince(startedAt, now),
+    detail !== undefined && `(${detail})`,
+    endedAt && `${formatTimeSince(endedAt, now)} ago`,
+    restarts > 0 && `after ${countOf(restarts, 'restart')}`,
+  ];
+  return parts.filter(Boolean).join(' ');
+}
+
+function formatTimeSince(time: string, now: number): string {
+  const seconds = Math.max(0, now - Date.parse(time)) / 1000;
+  const units = Object.entries({ day: 86_400, hour: 3600, minute: 60 });
+  const [unit, length] = units.find(([, one]) => seconds >= 2 * one) ?? ['second', 1];
+  return countOf(Math.floor(seconds / length), unit);
 }
 
 function ownPortsOf(pod: LivePod): Publisher[] {

@@ -1,8 +1,8 @@
 import { type DaemonSet, type Deployment, type CoreEvent, type Job } from '#api';
 import { type DeepReadonly, isConditionTrue } from '#machinery';
-import { restartAnnotation } from '#pods';
+import { hostPortsOf, restartAnnotation } from '#pods';
 import { splitByService } from './pod-members';
-import { type LivePod, type PodState, podStateOf } from './pod-state';
+import { describePortHolder, type LivePod, type PodState, podStateOf } from './pod-state';
 import { serviceOf } from './project-objects';
 
 /** On the template of a workload: changes whenever its pods must be replaced. */
@@ -112,7 +112,7 @@ function wantedPodsOf(workload: LiveWorkload): number | undefined {
 
 function endOfJob(job: DeepReadonly<Job>, pods: readonly LivePod[], now: number): ServiceState | undefined {
   if (isConditionTrue(job.status, 'Complete')) return { hasStarted: true, phase: 'completed' };
-  if (!isConditionTrue(job.status, 'Failed')) return undefined;
+  if (!isConditionTrue(job.status, 'Failed') && !job.status?.failedIndexes) return undefined;
   const exitCode = pods.map((pod) => podStateOf(pod, now).exitCode).find(Boolean);
   return { hasStarted: true, phase: 'pending', failure: exitCode ? `exited with code ${exitCode}` : 'has failed' };
 }
@@ -139,7 +139,8 @@ function obstacleOf(
     ({ involvedObject, reason }) =>
       involvedObject.uid === metadata?.uid && (reason === 'FailedScheduling') === !spec?.nodeName,
   );
-  return event && `cannot start: ${event.message}`;
+  const holder = spec?.nodeName ? undefined : describePortHolder(hostPortsOf({ spec }), pods);
+  return event && `cannot start: ${event.message}${holder === undefined ? '' : `\n${holder}`}`;
 }
 
 /** Admission refuses the pods, for example because of a quota. */

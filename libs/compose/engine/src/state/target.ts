@@ -2,10 +2,11 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { type PodTemplateSpec, resources } from '#api';
-import { type Manifest, type Target } from '#compose';
+import { type Manifest, oneOffLabel, type Target } from '#compose';
 import { type DeepReadonly, ignoring, parseQuantity, quantityToNumber, UserError } from '#machinery';
-import { hostPortsOf } from '#pods';
+import { type HostPort, hostPortsOf } from '#pods';
 import { teamOf } from '#teams';
+import { describePortHolder } from './pod-state';
 import { type ProjectObjects } from './project-objects';
 import { type Cluster } from './session';
 
@@ -48,15 +49,24 @@ export async function describeLimits({ client, namespace }: ProjectObjects) {
 export async function checkFreePorts(objects: ProjectObjects, manifests: readonly Manifest[]): Promise<void> {
   const tcpPortsOf = (pod: DeepReadonly<PodTemplateSpec>) =>
     hostPortsOf(pod).filter(({ protocol }) => protocol === 'TCP');
-  const own = (await objects.list(resources.pods)).flatMap(tcpPortsOf).map(({ port }) => port);
+  const pods = await objects.list(resources.pods);
+  const own = pods.flatMap(tcpPortsOf).map(({ port }) => port);
+  const oneOffs = pods.filter(({ metadata }) => metadata?.labels?.[oneOffLabel]);
+  const findHolder = async (wanted: HostPort): Promise<string | undefined> => {
+    if (own.includes(wanted.port)) return describePortHolder([wanted], oneOffs);
+    const all = await ignoring(objects.client.list(resources.pods), 'Forbidden');
+    const holder = describePortHolder([wanted], all?.items ?? []);
+    if (await isInUse(wanted.ip, wanted.port)) return holder ?? 'it is in use; stop that program, or change ports';
+    // Another node may have the port free.
+    return holder && (await objects.client.list(resources.nodes)).items.length === 1 ? holder : undefined;
+  };
   const problems: string[] = [];
   for (const manifest of manifests) {
     const { template = {} } = (manifest as { spec?: { template?: PodTemplateSpec } }).spec ?? {};
-    for (const { ip, port } of tcpPortsOf(template)) {
-      if (own.includes(port) || !(await isInUse(ip, port))) continue;
-      problems.push(
-        `${manifest.metadata.name} cannot publish port ${port}: it is in use; stop that program, or change ports`,
-      );
+    for (const wanted of tcpPortsOf(template)) {
+      const holder = await findHolder(wanted);
+      if (holder !== undefined)
+        problems.push(`${manifest.metadata.name} cannot publish port ${wanted.port}: ${holder}`);
     }
   }
   if (problems.length > 0) throw new UserError(problems.join('\n'));
