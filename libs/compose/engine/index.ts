@@ -7,6 +7,7 @@ export { upUntilExit, waitForExits } from './src/attach/wait';
 export { down, type DownOptions } from './src/control/down';
 export { kill, restart, rm, start, stop } from './src/control/lifecycle';
 export { copyFiles, type CopyOptions, parseCopy } from './src/files/cp';
+export { type ImportOptions, importVolumes } from './src/files/import-volumes';
 export { selectWatched, watch } from './src/files/watch';
 export { type LivePod } from './src/state/pod-state';
 export { ProjectObjects } from './src/state/project-objects';

@@ -31,7 +31,7 @@ const changesDirectory = /^(up|down|snapshot \w+|node (join|reset)|store (trio|s
 /** Commands that create or delete a cluster. A second `nestor down --purge` must not delete the next one. */
 const needsName = /^(up|config|down|snapshot restore|node \w+|store trio)$/;
 /** These take a context of the kubeconfig in the data directory. */
-const combinesContext = /^(why|compose \w+)$/;
+const combinesContext = /^(why|compose [\w-]+)$/;
 
 /**
  * Sets the option `dataDir` of a command, and `isRemote` for the context of a cluster on another machine. Every command gets its cluster

@@ -169,7 +169,7 @@ function addPsAndLogs(onCluster: (name: string) => Command): void {
   onCluster('ps')
     .description('print the replicas of the services')
     .argument('[service...]')
-    .option('-a, --all', 'also those that have exited')
+    .option('-a, --all', 'also those that have exited, and the containers of run')
     .option('-q, --quiet', 'only the names of their pods')
     .option('--services', 'only the names of the services')
     .addOption(
@@ -238,6 +238,14 @@ function addFileCommands(onCluster: (name: string) => Command): void {
     .option('-L, --follow-link', 'follow the source if it is a symbolic link')
     .action(async (source: string, destination: string, _, command: Command) =>
       (await import('./exec.js')).cp(source, destination, optionsOf(command)),
+    );
+  onCluster('import-volumes')
+    .description("copy the project's Docker volumes into its claims; stop the services on both sides first")
+    .argument('[volume...]', 'only these: keys under volumes, or SERVICE:PATH for anonymous ones')
+    .option('--overwrite', 'replace the data that the claims have')
+    .option('--image <image>', "an image with sh and tar that writes the files; default: the service's")
+    .action(async (volumes: string[], _, command: Command) =>
+      (await import('./up.js')).importVolumes(volumes, optionsOf(command)),
     );
   onCluster('watch')
     .description('start the services, and sync, restart or rebuild them when files change')

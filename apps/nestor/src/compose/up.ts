@@ -1,4 +1,4 @@
-// The commands that start services: `up`, `run` and `watch`.
+// The commands that start containers: `up`, `run`, `watch` and `import-volumes`.
 import { findUnreadableFiles, loadProject, type Project, type ProjectOptions } from '#compose';
 import * as engine from '#compose/engine';
 import { errorMessage } from '#machinery';
@@ -11,6 +11,7 @@ import { formatReplicas } from './ps';
 
 /** Seconds that `run` and `watch` wait for services. */
 const waitTimeout = 600;
+const forwardedSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM'] as const;
 
 export function up(named: readonly string[], options: ClusterOptions & engine.UpOptions): Promise<void> {
   return withFiles(named, options, async (project, source) => {
@@ -44,8 +45,8 @@ export function run(
       const terminal: engine.RunTerminal = {
         attach: (pod, signal) => runAttached(session.cluster.access, pod, undefined, { hasTerminal, signal }),
         onSignal(forward) {
-          process.on('SIGINT', forward).on('SIGTERM', forward);
-          return () => void process.off('SIGINT', forward).off('SIGTERM', forward);
+          for (const signal of forwardedSignals) process.on(signal, forward);
+          return () => forwardedSignals.forEach((signal) => process.off(signal, forward));
         },
       };
       const { podName, exitCode } = await engine.runOnce(session, project, name, { ...options, waitTimeout }, terminal);
@@ -62,6 +63,12 @@ export function watch(named: readonly string[], options: ClusterOptions & { read
     const request = { named, watched, startsServices: options.up, waitTimeout, onUp: printSummary, describeError };
     return withSession(options, source, project, (session) => engine.watch(session, project, request));
   });
+}
+
+export function importVolumes(named: readonly string[], options: ClusterOptions & engine.ImportOptions): Promise<void> {
+  return withFiles([], options, (project, source) =>
+    withSession(options, source, project, (session) => engine.importVolumes(session, project, named, options)),
+  );
 }
 
 function withFiles(

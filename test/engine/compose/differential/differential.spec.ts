@@ -2,7 +2,7 @@
 // Gives the same steps to Docker Compose and to Nestor, as a user without root, and compares the results after each step.
 import { execFile } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { Random } from '#testing';
 import { eventually } from '../../../tools/eventually';
@@ -81,7 +81,10 @@ describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose 
     history = [];
     comparesAnonymous = true;
   });
-  afterEach(() => Promise.all([docker, nestor].map((side) => side.run('--profile check down -v'))), SLOW_MS);
+  afterEach(
+    () => Promise.all([docker, nestor].map((side) => side.run('--profile * down -v --remove-orphans'))),
+    SLOW_MS,
+  );
   afterAll(async () => {
     await cluster.purge();
     await run('docker', ['image', 'prune', '--all', '--force', '--filter', `label=tag=${image}`]);
@@ -102,6 +105,103 @@ describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose 
       await perform({ edit: { webRestart: 'on-failure' }, command: 'up -d --no-deps web' });
       await perform({ command: 'up --exit-code-from check check' });
       await perform(drawStep(new Random(seed)));
+    },
+    SLOW_MS,
+  );
+
+  async function expectLogs(flags: string, lines: string[]): Promise<void> {
+    for (const side of [docker, nestor])
+      expect((await side.start(`logs --no-log-prefix ${flags}`)).stdout.trim().split('\n').sort()).toEqual(lines);
+  }
+
+  it(
+    'agrees on replicas that fail alone, and on the log of a crash',
+    async () => {
+      await perform({ command: 'up -d shard worker' });
+      await perform({ crash: { service: 'shard', code: 5 } });
+      await perform({ crash: { service: 'worker', code: 5 } });
+      await eventually(
+        async () => expect((await nestor.run('ps worker')).stdout).toMatch(/Up \d+ \w+ after 1 restart/),
+        30_000,
+      );
+      await eventually(() => expectLogs('worker', ['worker crashes', 'worker starts', 'worker starts']), 30_000);
+      await expectLogs('--tail 2 worker', ['worker crashes', 'worker starts']);
+      await expectLogs('shard', ['shard crashes', 'shard starts', 'shard starts', 'shard starts']);
+      await perform({ command: 'up -d shard' });
+      expect((await nestor.run('exec -T shard hostname')).stdout).toBe('part\n');
+      if (!isLong) return;
+      await perform({ crash: { service: 'shard', code: 0 } });
+      for (const command of ['start shard', 'stop shard', 'start shard', 'restart shard']) await perform({ command });
+    },
+    SLOW_MS,
+  );
+
+  it(
+    'agrees on the signals that run passes on, and names the run that holds a port',
+    async () => {
+      await perform({});
+      const runs = [docker, nestor].map((side) => side.start('run --rm -T --no-deps --service-ports web'));
+      const ends = Promise.allSettled(runs);
+      const expectEvent = async (text: string) => {
+        await eventually(async () => expect((await docker.observe(false)).events.join()).toContain(text), 60_000);
+        await perform({});
+      };
+      try {
+        await expectEvent('web image');
+        expect((await nestor.run('up -d')).stderr).toMatch(/the pod web-run-\w+ of nestor compose run has the port/);
+        for (const signal of ['HUP', 'USR1'] as const) {
+          for (const { child } of runs) child.kill(`SIG${signal}`);
+          await expectEvent(`web got ${signal}`);
+        }
+      } finally {
+        for (const { child } of runs) child.kill('SIGQUIT');
+      }
+      expect(await ends).toMatchObject([{ reason: { code: 9 } }, { reason: { code: 9 } }]);
+      await perform({});
+    },
+    SLOW_MS,
+  );
+
+  it(
+    "imports Docker's volumes only while nothing writes, and replaces data only when asked",
+    async () => {
+      const inDocker = (command: string, ...rest: string[]) =>
+        dockerCompose(['-f', docker.path('compose.yaml'), ...command.split(' '), ...rest]);
+      const inNestor = (command: string, ...rest: string[]) =>
+        cluster.nestor('compose', '-f', docker.path('compose.yaml'), ...command.split(' '), ...rest);
+      const fill =
+        'cd /named; echo row >.a; ln .a hard; ln -s /etc/x link; mkdir "s p"; chown 70:71 . .a; chmod 4750 .a; chmod 750 .';
+      const list = 'cd /named; stat -c "%N %u:%g %a" . .a link "s p"; stat -c "%h %Y" hard; cat .a; echo .[a-z]* *';
+      docker.write(settings);
+      await inDocker('up -d db');
+      await inDocker('exec -T db sh -ec', `until [ -e /www/index.html ]; do sleep 0.1; done; ${fill}`);
+      const { stdout: expected } = await inDocker('exec -T db sh -ec', list);
+      await expect(inNestor('import-volumes')).rejects.toThrow('run docker compose stop first');
+      await inDocker('stop');
+
+      const interrupted = inNestor('import-volumes');
+      interrupted.child.stdout?.on(
+        'data',
+        (text) => String(text).includes('Copying') && interrupted.child.kill('SIGKILL'),
+      );
+      await expect(interrupted).rejects.toMatchObject({ signal: 'SIGKILL' });
+      await expect(inNestor('up -d db')).rejects.toThrow(/the import of the volume \S+ has not ended/);
+      // Without an engine, this user's pods have only one user ID.
+      expect((await inNestor('import-volumes')).stderr.includes('data have lost their owners')).toBe(!isLong);
+      await inNestor('up db');
+      expect((await inNestor('exec -T db sh -ec', `${list}; wc -l </anonymous/starts; : >newer`)).stdout).toBe(
+        `${isLong ? expected : expected.replaceAll('70:71', '0:0')}2\n`,
+      );
+      expect((await inNestor('import-volumes')).stdout).toContain('Volume data was imported before');
+      await expect(inNestor('import-volumes --overwrite')).rejects.toThrow('run nestor compose stop first');
+
+      await inNestor('stop');
+      await cluster.kubectl('annotate', '-n', basename(docker.path('.')), 'pvc/data', 'compose.nestor.dev/import-');
+      await expect(inNestor('import-volumes data')).rejects.toThrow('the volume data has data in the cluster');
+      if (!isLong) return;
+      await inNestor('import-volumes --overwrite data');
+      await inNestor('start db');
+      expect((await inNestor('exec -T db sh -ec', list)).stdout).toBe(expected);
     },
     SLOW_MS,
   );

@@ -16,6 +16,9 @@ export interface Settings {
 const program = `
 trap 'exit 0' TERM
 trap 'echo "$1 got HUP" >>/out/events' HUP
+trap 'echo "$1 got USR1" >>/out/events' USR1
+trap 'exit 9' QUIT
+echo "$1 starts"
 mkdir -p /named /anonymous /www
 echo >>/named/starts; echo >>/anonymous/starts
 echo "$1 image=$(cat /version) level=$LEVEL" >/www/index.html
@@ -23,11 +26,14 @@ echo "$(cat /www/index.html) named=$([ "$1" != db ] || wc -l </named/starts) ano
 [ -z "$2" ] || { echo "result $2"; exit "$2"; }
 httpd -p 8000 -h /www
 until [ -e "/out/crash-$1" ] && mv "/out/crash-$1" "/out/code-$1"; do sleep 0.3 & wait $!; done
+echo "$1 crashes"
 exit "$(cat "/out/code-$1")"`;
+
+const fileCommands = ['tar', 'rm', 'chown', 'chmod', 'stat', 'sync', 'ln'];
 
 export function imageArchive(tag: string, version: number) {
   const busybox = readFileSync(execFileSync('which', ['busybox'], { encoding: 'utf8' }).trim());
-  const commands = ['sh', 'cp', 'cat', 'mv', 'sleep', 'mkdir', 'wc', 'httpd', 'wget', 'hostname'];
+  const commands = ['sh', 'cp', 'cat', 'mv', 'sleep', 'mkdir', 'wc', 'httpd', 'wget', 'hostname', ...fileCommands];
   const files = [
     { path: '/bin', mode: 0o755, isDirectory: true as const },
     { path: '/bin/busybox', mode: 0o755, content: busybox },
@@ -61,6 +67,7 @@ export function composeFile(image: string, port: number, { levels, webRestart, w
       },
     },
     worker: { ...service('worker'), restart: 'always' },
+    shard: { ...service('shard'), restart: 'no', scale: 3, hostname: 'part', profiles: ['shards'] },
     check: { ...service('check', '3'), profiles: ['check'], depends_on: ['db'] },
   };
   return JSON.stringify({ services, volumes: { data: {} } });

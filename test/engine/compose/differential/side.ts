@@ -1,3 +1,4 @@
+import { type PromiseWithChild } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../../../tools/eventually';
@@ -14,7 +15,7 @@ export interface SideOptions {
   readonly directory: string;
   readonly image: string;
   readonly port: number;
-  readonly compose: (args: string[]) => Promise<Output>;
+  readonly compose: (args: string[]) => PromiseWithChild<Output>;
 }
 
 /** The project under one of the two tools. */
@@ -29,8 +30,12 @@ export class Side {
     writeFileSync(this.path('compose.yaml'), composeFile(this.options.image, this.options.port, settings));
   }
 
+  start(command: string): PromiseWithChild<Output> {
+    return this.options.compose(['-f', this.path('compose.yaml'), ...command.split(' ').filter(Boolean)]);
+  }
+
   run(command: string): Promise<Output & { code: number }> {
-    return this.options.compose(['-f', this.path('compose.yaml'), ...command.split(' ').filter(Boolean)]).then(
+    return this.start(command).then(
       (output) => ({ ...output, code: 0 }),
       (error: Output & { code: number }) => error,
     );
@@ -50,7 +55,10 @@ export class Side {
       .filter(Boolean)
       .map((line) => JSON.parse(line) as { Service: string; State: string; Health: string; ExitCode: number })
       .map(({ Service, State, Health, ExitCode }) => `${Service} ${State} ${State === 'exited' ? ExitCode : Health}`);
-    const events = readFileSync(this.path('out/events'), 'utf8').split('\n');
+    // Docker's `run` sends each signal twice.
+    const events = readFileSync(this.path('out/events'), 'utf8')
+      .split('\n')
+      .filter((line, index, all) => !line.includes(' got ') || all.indexOf(line) === index);
     const request = { headers: { connection: 'close' }, signal: AbortSignal.timeout(3000) };
     return {
       replicas: replicas.sort(),
@@ -61,7 +69,7 @@ export class Side {
     };
   }
 
-  private path(name: string): string {
+  path(name: string): string {
     return join(this.options.directory, name);
   }
 }

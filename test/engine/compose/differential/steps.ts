@@ -5,7 +5,7 @@ import { type Server, servers, type Settings } from './project';
 export interface Step {
   readonly edit?: Partial<Settings>;
   readonly imageVersion?: number;
-  readonly crash?: { readonly service: Server; readonly code: number };
+  readonly crash?: { readonly service: Server | 'shard'; readonly code: number };
   readonly command?: string;
 }
 

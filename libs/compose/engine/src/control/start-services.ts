@@ -1,6 +1,7 @@
 import { resources } from '#api';
 import { labelValue, objectId, type ServicePlan, type Warn } from '#compose';
 import { delay } from '#machinery';
+import { checkImportsEnded } from '../state/import-state';
 import { type Failure, type Observer } from '../state/observer';
 import { type Change, type LiveObject, POLL_MS, type ProjectObjects, serviceOf } from '../state/project-objects';
 import { type LiveWorkload, type ServiceState, serviceStateOf } from '../state/service-state';
@@ -50,6 +51,10 @@ export class ServiceStarter {
 
   /** @throws UserError with the causes, if a service fails */
   async run(): Promise<void> {
+    await checkImportsEnded(
+      this.objects,
+      this.services.map(({ workload }) => workload),
+    );
     for (;;) {
       await this.refresh();
       await this.startPossible();

@@ -1,16 +1,32 @@
 import { resources } from '#api';
-import { type ServicePlan, type Warn } from '#compose';
+import { anonymousClaimName, objectId, type ServicePlan, type Warn } from '#compose';
 import { delay, KeyedMutex } from '#machinery';
+import { isPodTerminal } from '#pods';
+import { checkImportEnded } from '../state/import-state';
 import { type Observer } from '../state/observer';
 import { type LivePod } from '../state/pod-state';
-import { POLL_MS, type ProjectObjects } from '../state/project-objects';
+import { type LiveObject, POLL_MS, type ProjectObjects, volumesByClaim } from '../state/project-objects';
 import { failureOf } from '../state/service-state';
 
 type VolumeCopy = NonNullable<ServicePlan['volumeCopy']>;
+type PodTest = (pod: LivePod) => boolean;
 
 /** On a claim: the images that have had their chance to fill it. */
 const filledAnnotation = 'compose.nestor.dev/filled-from';
 const REMEMBERED_IMAGES = 50;
+
+/** Docker gives a service new anonymous volumes after `down`. Here it keeps them, and they may hide the files of a new image. */
+export function reportKeptVolumes(services: readonly ServicePlan[], existing: readonly LiveObject[], warn: Warn): void {
+  const filled = volumesByClaim(existing.filter(({ metadata }) => metadata?.annotations?.[filledAnnotation]));
+  for (const { workload, objects } of services) {
+    if (existing.some((one) => objectId(one) === objectId(workload))) continue;
+    for (const [claim, volume] of volumesByClaim(objects)) {
+      if (!filled.has(claim) || claim !== anonymousClaimName(volume)) continue;
+      const advice = `up -V ${volume.split(':')[0]} deletes that data, and takes the image's files`;
+      warn(undefined, `the anonymous volume ${volume} still has the data of an earlier container; ${advice}`);
+    }
+  }
+}
 
 /** Fills empty volumes with what the images have at their mount points, as Docker does. */
 export class VolumeCopier {
@@ -38,6 +54,7 @@ export class VolumeCopier {
     const claims = await Promise.all(
       claimNames.map(async (name) => {
         const { metadata } = await client.get(resources.persistentVolumeClaims, { namespace, name });
+        checkImportEnded({ metadata });
         return { name, images: metadata?.annotations?.[filledAnnotation]?.split(',') ?? [] };
       }),
     );
@@ -50,21 +67,26 @@ export class VolumeCopier {
   }
 
   /** Runs a pod of a service's image to its end, and removes it. Rejects with `UserError` if it cannot start. */
-  async run(service: string, pod: VolumeCopy['pod']): Promise<LivePod> {
+  run(service: string, pod: VolumeCopy['pod']): Promise<LivePod> {
+    return this.withPod(service, pod, isPodTerminal, (ended) => ended);
+  }
+
+  /** Like `run`, but calls `use` as soon as `isReached` holds for the pod. */
+  async withPod<T>(service: string, pod: VolumeCopy['pod'], isReached: PodTest, use: (pod: LivePod) => T | Promise<T>) {
     await this.objects.apply(pod, pod);
     try {
-      return await this.waitForEnd(service, pod);
+      return await use(await this.waitFor(service, pod, isReached));
     } finally {
       const live = await this.objects.find('Pod', pod.metadata.name);
       await this.objects.remove(live === undefined ? [] : [live]);
     }
   }
 
-  private async waitForEnd(service: string, manifest: VolumeCopy['pod']): Promise<LivePod> {
+  private async waitFor(service: string, manifest: VolumeCopy['pod'], isReached: PodTest): Promise<LivePod> {
     for (;;) {
       const observation = await this.observer.observe();
       const pod = observation.pods.find(({ metadata }) => metadata?.name === manifest.metadata.name);
-      if (pod?.status?.phase === 'Succeeded' || pod?.status?.phase === 'Failed') return pod;
+      if (pod !== undefined && isReached(pod)) return pod;
       const failure = (pod && failureOf(pod, observation)) ?? this.observer.timeout;
       if (failure !== undefined)
         throw await this.observer.explain([{ object: manifest, message: `service ${service} ${failure}` }]);

@@ -80,6 +80,15 @@ it('deletes only the anonymous volume with --renew-anon-volumes', async () => {
   expect(await shop.list('PersistentVolumeClaim')).toHaveLength(2);
 });
 
+it('warns that an anonymous volume has outlived down, and names -V', async () => {
+  const warning = /db:\/cache still has the data of an earlier container; up -V db/;
+  await shop.up(file({ web, db }));
+  expect(shop.lines.join()).not.toMatch(warning);
+  await shop.down(file({ web, db }));
+  await shop.up(file({ web, db }));
+  expect(shop.lines.join()).toMatch(warning);
+});
+
 it('changes nothing if an object with a planned name is not of this project', async () => {
   await shop.api.client.create(resources.services, { metadata: { namespace: 'shop', name: 'mail' } });
   shop.api.takeWrites();

@@ -27,7 +27,7 @@ import { type Session } from '../state/session';
 import { describeLimits, describeTarget } from '../state/target';
 import { buildImages } from './build-images';
 import { Convergence, memberNames } from './convergence';
-import { VolumeCopier } from './copy-volumes';
+import { reportKeptVolumes, VolumeCopier } from './copy-volumes';
 import { findImageVolumes, type ImageVolumes } from './image-volumes';
 import { Planner } from './planner';
 import { saltOf } from './private-values';
@@ -121,6 +121,7 @@ export async function startProject(session: Session, given: Project, request: Up
   const selected = services.flatMap(memberNames);
   await recordNodePaths(session, existing);
   if (request.renewAnonVolumes === true) await removeWithAnonymousVolumes(objects, existing, selected.filter(isForced));
+  else reportKeptVolumes(services, existing, warn);
 
   const remove = async (gone: readonly LiveObject[]): Promise<void> => {
     await objects.remove(gone);
