@@ -1,5 +1,6 @@
 import { type Deployment, type Pod, type PodTemplateSpec, resources } from '#api';
 import {
+  formatPins,
   imageNamesOf,
   objectNameOf,
   pinAnnotation,
@@ -95,10 +96,6 @@ function warnOfHelmRollback(table: ResourceTable, images: ServedResource, reques
   for (const { spec } of cachedObjects<UploadedImage>(images, request.namespace))
     if (spec.versions.length > 1 && used.includes(spec.image))
       request.warn(`helm rollback does not bring back an earlier upload of ${spec.image}; ${advice}`);
-}
-
-function formatPins(pins: Pins): string {
-  return [...pins].map(([image, id]) => `${image}=${id}`).join(' ');
 }
 
 /** A shallow copy with this value of the annotation, or without it. */
