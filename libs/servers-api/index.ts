@@ -1,3 +1,11 @@
 /** The API through which servers report and act. See README.md. */
 export type * from './src/messages';
-export { type Action, type ActionOptions, actionOptions, type Caller, parseAction, serversApi } from './src/actions';
+export {
+  type Action,
+  type ActionOptions,
+  actionOptions,
+  type Caller,
+  parseAction,
+  serversApi,
+  type VolumeAction,
+} from './src/actions';

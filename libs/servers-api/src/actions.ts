@@ -38,6 +38,8 @@ export interface Action {
   readonly options: ActionOptions;
 }
 
+export type VolumeAction = Extract<Action['type'], `volumes/${string}`>;
+
 /** What a gateway tells its supervisor about a request that it has authorized. */
 export interface Caller {
   readonly user: string;

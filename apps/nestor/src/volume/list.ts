@@ -3,13 +3,13 @@ import { formatBytes, terminalText } from '#machinery';
 import { type UnclaimedData } from '#servers-api';
 import { alignColumns, type OutputOptions, printJson, terminalDialog } from '#terminal';
 import { describeAge, type VolumeSummary } from '#volumes/replicated';
-import { listClaimSnapshots, listVolumes } from '../../../server';
+import { VolumeCommands } from '../../../server';
 
 /** `nestor volume list`. */
 export async function printVolumes(
   options: AdministratorOptions & OutputOptions & { readonly unclaimed: boolean },
 ): Promise<void> {
-  const { volumes: all, unclaimed } = await listVolumes(terminalDialog, options);
+  const { volumes: all, unclaimed } = await new VolumeCommands(terminalDialog, options).list();
   if (options.output === 'json') return printJson(options.unclaimed ? unclaimed : all);
   if (options.unclaimed)
     return console.log(unclaimed.length === 0 ? 'All data has a claim.' : describeUnclaimed(unclaimed));
@@ -44,7 +44,7 @@ export function describeSummaries(volumes: readonly VolumeSummary[]): string {
 
 /** `nestor volume snapshots`. */
 export async function printSnapshots(claim: string, options: AdministratorOptions & OutputOptions): Promise<void> {
-  const all = await listClaimSnapshots(terminalDialog, claim, options);
+  const all = await new VolumeCommands(terminalDialog, options).listSnapshots(claim);
   if (options.output === 'json') return printJson(all);
   if (all.length === 0)
     return console.log(

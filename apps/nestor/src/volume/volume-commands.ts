@@ -1,6 +1,6 @@
 import { type Command } from 'commander';
 import { type AdministratorOptions } from '#cluster';
-import type { actOnVolume } from '../../../server';
+import { type VolumeAction } from '#servers-api';
 import { terminalDialog } from '#terminal';
 import { dataDir, kubeconfigHelp, outputOption } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
@@ -8,11 +8,12 @@ import { lazyCommand } from '../options/lazy-command';
 type Flags = AdministratorOptions & { readonly dryRun: boolean; readonly yes: boolean };
 
 const server = () => import('../../../server/index.js');
-const volumes = async (flags: Flags) => new (await server()).VolumeOperations(terminalDialog, flags);
-const act = (type: Parameters<typeof actOnVolume>[1]) =>
+const volumes = async (flags: Flags) => new (await server()).VolumeCommands(terminalDialog, flags);
+const act = (type: VolumeAction) =>
   async function (this: Command): Promise<void> {
     const [claim = '', snapshot] = this.args;
-    await (await server()).actOnVolume(terminalDialog, type, claim, { ...this.opts<Flags>(), snapshot });
+    const flags = this.opts<Flags>();
+    await (await volumes(flags)).act(type, claim, { ...flags, snapshot });
   };
 
 const snapshotHelp = 'its name; or an age such as 1h, for the latest snapshot that is at least so old';

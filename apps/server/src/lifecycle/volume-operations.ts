@@ -32,8 +32,8 @@ type AdoptOptions = PlanOptions & Pick<AdoptionRequest, 'as' | 'size' | 'volume'
  */
 export class VolumeOperations {
   constructor(
-    private readonly dialog: Dialog,
-    private readonly cluster: AdministratorOptions,
+    protected readonly dialog: Dialog,
+    protected readonly cluster: AdministratorOptions,
   ) {}
 
   /** The replicated volumes, and the data that has no claim. */

@@ -9,7 +9,7 @@ import { type Dialog } from '#terminal';
 import { backupProblems } from '../backup/backup-catalog';
 import { ClusterBackups } from '../backup/cluster-backups';
 import { findClaim, findVolume } from '../lifecycle/cluster-volumes';
-import { actOnVolume } from '../lifecycle/volume-actions';
+import { VolumeCommands } from '../lifecycle/volume-commands';
 import { restoreFromBackup } from '../partial-restore/restore-from-backup';
 import { readClaimFacts } from '../unclaimed/read-claim-facts';
 import { findUnclaimedData } from '../unclaimed/unclaimed-data';
@@ -52,7 +52,7 @@ async function perform(dialog: Dialog, cluster: AdministratorOptions, request: R
     await restoreFromBackup(dialog, name, { overwrite: false, dryRun: false, ...options, ...cluster });
   else {
     const own = request.isClusterWide ? options : await asAdministrator(cluster, (client) => confine(client, request));
-    await actOnVolume(dialog, type, formatKey(request.namespace, name), { ...own, ...cluster });
+    await new VolumeCommands(dialog, cluster).act(type, formatKey(request.namespace, name), own);
   }
   return { done: true };
 }

@@ -6,7 +6,8 @@ import { messageOfResponse } from '#client/streams';
 import { streamLines } from '#host';
 import { errorMessage, scaleTimeout, terminalText, UserError } from '#machinery';
 import { type Action, actionOptions, type Progress, serversApi } from '#servers-api';
-import { type Dialog } from '#terminal';
+
+type Output = Record<'say' | 'warn', (text: string) => void>;
 
 const SILENCE_MS = scaleTimeout(60_000);
 
@@ -25,7 +26,7 @@ export class ServersClient {
   }
 
   /** Prints the progress, and resolves with its last message. `options` may be all flags of a command: only the action's are sent. */
-  async act({ say, warn }: Dialog, { type, namespace, name, options }: Action): Promise<Progress> {
+  async act({ say, warn }: Output, { type, namespace, name, options }: Action): Promise<Progress> {
     const [resource = '', subresource] = type.split('/');
     const body = JSON.stringify(options, [...actionOptions[type]]);
     const path = subresource === undefined ? [resource] : [resource, name, subresource];
