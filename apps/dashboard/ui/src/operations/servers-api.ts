@@ -10,8 +10,8 @@ interface Lists {
 }
 
 const group = 'servers.nestor.dev';
-/** A request that hangs must not leave the former response on the page as if it were current. */
-const timeoutMs = 30_000;
+/** A request that hangs must not leave the former response on the page as if it were current. A dead server delays lists by up to 30 s. */
+const timeoutMs = 45_000;
 
 export function serversPath(namespace: string | undefined, ...segments: string[]): string {
   const scope = namespace ? ['namespaces', namespace] : [];
