@@ -23,6 +23,7 @@ const messages = defineMessages({
     noForecast: 'no forecast yet',
     lasts: 'not full within a year',
     unmeasured: (servers: string) => `not measured: ${servers}`,
+    failing: (claim: string) => `${claim} has a problem`,
     nextStep: 'Next step:',
   },
   zh: {
@@ -42,6 +43,7 @@ const messages = defineMessages({
     noForecast: '暂无预测',
     lasts: '一年内不会写满',
     unmeasured: (servers) => `未测量：${servers}`,
+    failing: (claim) => `${claim} 存在问题`,
     nextStep: '下一步：',
   },
 });
@@ -101,7 +103,7 @@ function judgeStandbys({ items }: VolumeList, t: Words): Verdict {
   const single = items.filter(({ standbys }) => standbys.every(({ ageSeconds }) => ageSeconds === null));
   const failing = items.find(({ problem }) => problem);
   const text = single.length > 0 ? `${single.length} / ${items.length}` : t.none;
-  if (failing) return { tone: 'danger', text, detail: `${failing.claim}: ${failing.problem}` };
+  if (failing) return { tone: 'danger', text, detail: t.failing(failing.claim) };
   return { tone: single.length > 0 ? 'progress' : 'success', text };
 }
 
