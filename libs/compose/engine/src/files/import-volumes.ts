@@ -203,7 +203,7 @@ function withClaim<T>(
   const { metadata, spec, ...type } = service.volumeCopy?.pod ?? service.pullPod;
   const claims = new Set([...claimsOf(service.workload), ...(spec?.volumes ?? []).map(({ name }) => name)]);
   const volumes = [...claims].map((name) => ({ name, persistentVolumeClaim: { claimName: name } }));
-  const command = ['sh', '-c', `trap exit TERM; command -v tar || exit; sleep ${POD_LIFETIME_SECONDS} & wait`];
+  const command = ['sh', '-c', `trap exit TERM; sleep ${POD_LIFETIME_SECONDS} & wait`];
   const volumeMounts = [{ name: claim.metadata.name, mountPath }];
   const pod = {
     ...type,
@@ -219,8 +219,11 @@ function withClaim<T>(
     hasStarted,
     async (live) => {
       observer.endWaiting();
-      if (isPodTerminal(live)) throw new UserError(`the image ${image} lacks sh or tar; add --image debian`);
-      return use(await ContainerFiles.open(session, live), live);
+      const files = await ContainerFiles.open(session, live);
+      await files.run(['sh', '-c', 'command -v tar || exit 1']).catch((error: unknown) => {
+        throw new UserError(`${errorMessage(error)}; if the image ${image} lacks sh or tar, add --image debian`);
+      });
+      return use(files, live);
     },
   );
 }
