@@ -1,0 +1,78 @@
+/** @needs all-cpu */
+import { writeFileSync } from 'node:fs';
+import { type Browser } from 'playwright-core';
+import { launchBrowser } from '../../tools/browser';
+import { describeWith } from '../../tools/requirements';
+import { Tunnels } from '../failover/tunnels';
+import { ServersLab, START_MS } from '../servers-lab';
+import { BrowserUser } from '../volumes/browser-user';
+
+jest.setTimeout(6 * START_MS);
+
+const project = `services:
+  web:
+    image: shop:1
+    command: [/busybox, httpd, -f, -p, '8080']
+    restart: always
+    expose: [8080]
+    volumes: ['data:/data']
+    x-nestor: { domain: '\${TEAM}.example.com' }
+volumes: { data: {} }`;
+
+/** A text that each page shows only when it has its data. The table of pods is the reference. */
+const pages = {
+  '/resources/pods': 'Running',
+  '/': '100 / 100',
+  '/servers': 'gateway',
+  '/backups': 'nestor-backups',
+  '/volumes': 'team99/',
+  '/domains': 'team99.example.com',
+  '/teams': 'team99',
+  '/compose/team99/team99': '#1',
+};
+
+describeWith(['nats', 'root', 'nft', 'ip', 'postgres', 'chromium', 'busybox'], 'a server with 100 projects', () => {
+  let servers: ServersLab;
+  let browser: Browser;
+  let tunnels: Tunnels;
+
+  afterAll(async () => {
+    await browser?.close();
+    tunnels?.close();
+    await servers?.destroy();
+  });
+
+  it('shows each page of the dashboard', async () => {
+    servers = await ServersLab.create(1);
+    await servers.init('host1', '--runtime native --ingress');
+    const file = `${servers.directory}/compose.yaml`;
+    writeFileSync(file, project);
+    await servers.sh('host1', 'tar -c -C /bin busybox | nestor image import - shop:1');
+    const deploy = (team: string): Promise<string> =>
+      servers.sh(
+        'host1',
+        `nestor team add ${team} --domain ${team}.example.com
+        TEAM=${team} nestor compose -f ${file} -p ${team} up -d --kubeconfig /var/lib/nestor/kubeconfig`,
+      );
+    for (let first = 0; first < 100; first += 5)
+      await Promise.all([0, 1, 2, 3, 4].map((index) => deploy(`team${first + index}`)));
+    await servers.sh('host1', 'nestor server backup');
+    [browser, tunnels] = [await launchBrowser(), await Tunnels.from(servers, 'host1')];
+    const admin = await BrowserUser.signIn({ servers, browser, tunnels }, 'admin', '--role cluster-admin');
+
+    const times = new Map(Object.keys(pages).map((path) => [path, [] as number[]]));
+    for (let round = 0; round < 5; round++)
+      for (const [path, text] of Object.entries(pages)) {
+        await admin.visit(path);
+        const shownAt = `document.querySelector('main')?.textContent.includes('${text}') && performance.now()`;
+        const poll = `new Promise((done) => { const look = () => { const at = ${shownAt}; at ? done(at) : requestAnimationFrame(look); }; look(); })`;
+        times.get(path)!.push(await admin.page.evaluate<number>(poll));
+        expect(await admin.page.getByRole('alert').allTextContents()).toEqual([]);
+      }
+    const median = (path: string): number => times.get(path)!.toSorted((a, b) => a - b)[2]!;
+    for (const path of times.keys()) {
+      const ratio = (median(path) / median('/resources/pods')).toFixed(1);
+      process.stdout.write(`${path.padEnd(24)} ${median(path).toFixed(0)} ms, ${ratio} times the table of pods\n`);
+    }
+  });
+});
