@@ -15,6 +15,8 @@ export interface Disk {
   readonly name: 'data' | 'pool' | 'backups';
   readonly bytes: number;
   readonly usedBytes: number;
+  /** Of a pool: what new and larger volumes cannot get. */
+  readonly reservedBytes?: number;
   /** Bytes by what uses them; the rest of `usedBytes` is not Nestor's. Absent until the first count has ended. */
   readonly uses?: Readonly<Partial<Record<DiskUse, number>>>;
   /** Absent until the disk has been watched for an hour. */
@@ -39,6 +41,8 @@ export interface ServerList {
   readonly items: readonly Machine[];
   /** The problems that `nestor status` prints. */
   readonly problems: readonly Problem[];
+  /** What `nestor status` says about backups and alerts, such as that they are off. */
+  readonly notes?: readonly string[];
   /** The first to expire, among the certificates of the servers and the certificates that Nestor has obtained for domains. */
   readonly nextCertificate?: { readonly name: string; readonly expires: string };
 }

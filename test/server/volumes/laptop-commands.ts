@@ -37,6 +37,8 @@ export function describeLaptopCommands(runningLab: () => VolumeLab): void {
       expect(await lab.inPod('album', 'cat /data/note')).toBe('first');
       expect(await as('member', 'nestor server backup list')).toMatch(new RegExp(`verified .* ${name}$`));
       expect(await lab.sh('kubectl events -n kube-system')).toMatch(/restore by \S+boss succeeded/);
+      await lab.sh(`kubectl patch pvc album -p '{"spec":{"resources":{"requests":{"storage":"1Ti"}}}}'`);
+      await lab.until(async () => expect(await as('member', 'nestor volume list')).toContain('expansion to 1Ti waits'));
       await lab.sh('kubectl delete pod,pvc album --wait=false');
     });
 

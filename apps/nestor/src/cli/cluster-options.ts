@@ -15,6 +15,11 @@ export function addClusterOptions(root: Command): void {
     if (!hasOption(command, '--context'))
       command.option('--context <name>', 'select the cluster by a context of the kubeconfig');
   }
+  const advice = 'This command works only on a machine of the cluster. Run it there, with sudo.';
+  for (const command of commandsOf(root).filter((one) => hasOption(one, '--data-dir') && !hasOption(one, '--context')))
+    command.configureOutput({
+      outputError: (text, write) => write(text.includes("unknown option '--context") ? `${text}${advice}\n` : text),
+    });
 }
 
 /** The command and all below it, parents first. */

@@ -136,5 +136,15 @@ it("names the cluster if it is not kubectl's, and the choices if it cannot choos
   expect(notes).toEqual([
     `Note: using the cluster in ${directoryOfName('dev')}. kubectl's current context is prod at https://prod.example.`,
     'Note: there is no default cluster. --name selects one of: ci, dev',
+    "Note: this acts on this machine only. For kubectl's cluster, add --context prod.",
   ]);
 });
+
+it.each(['status', 'volume list', 'team list', 'server backup list'])(
+  'advises --context for %s on a laptop without a cluster',
+  async (line) => {
+    createClusters([], 'prod');
+    await selectedBy(line);
+    expect(notes).toEqual([expect.stringContaining('add --context prod')]);
+  },
+);

@@ -32,6 +32,7 @@ const changesDirectory = /^(up|down|snapshot \w+|node (join|reset)|store (trio|s
 const needsName = /^(up|config|down|snapshot restore|node \w+|store trio)$/;
 /** These take a context of the kubeconfig in the data directory. */
 const combinesContext = /^(why|compose [\w-]+)$/;
+const worksFromLaptop = /^(image|status|server backup|volume|team|user)\b/;
 
 /**
  * Sets the option `dataDir` of a command, and `isRemote` for the context of a cluster on another machine. Every command gets its cluster
@@ -45,6 +46,9 @@ export async function selectCluster(command: Command): Promise<void> {
     if (!isSelected) await selectWithoutFlags(command, path);
   } else if (actsOnServer.test(path) && command.getOptionValue('dataDir') === undefined) {
     command.setOptionValue('dataDir', process.env['NESTOR_HOME'] || (machineServerRoot() ?? defaultServerRoot));
+    const { context, kubeconfig } = command.opts<Flags>();
+    if (hasOption(command, '--context') && (context ?? kubeconfig ?? machineServerRoot()) === undefined)
+      await noteOtherContext(command);
   }
   const { dataDir } = command.opts<Flags>();
   if (dataDir !== undefined && changesDirectory.test(path) && isServerDirectory(dataDir))
@@ -129,7 +133,7 @@ async function noteOtherContext(command: Command): Promise<void> {
   if (own !== undefined) {
     const other = `${context} at ${terminalText(current.server ?? '')}`;
     console.error(`Note: using the cluster in ${directory.root}. kubectl's current context is ${other}.`);
-  } else if (command.parent?.name() === 'image' && hasOption(command, '--kubeconfig')) {
+  } else if (worksFromLaptop.test(commandPath(command)) && hasOption(command, '--kubeconfig')) {
     console.error(`Note: this acts on this machine only. For kubectl's cluster, add --context ${context}.`);
   }
 }

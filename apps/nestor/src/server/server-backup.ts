@@ -13,12 +13,15 @@ interface S3Options {
   readonly s3CaFile?: string;
 }
 
+const goesOn = 'Note: this runs on a server, and goes on if you interrupt the command.';
+
 const backupsIn = ({ dataDir }: AdministratorOptions): ClusterBackups => new ClusterBackups(terminalDialog, dataDir);
 
 /** `nestor server backup`. */
 export async function createBackup(options: AdministratorOptions & OutputOptions): Promise<void> {
   if (options.output === 'json') reserveStandardOutput();
   const servers = await findRemoteServers(options);
+  if (servers) console.error(goesOn);
   const result = await servers?.act(terminalDialog, { type: 'backups', namespace: '', name: '', options: {} });
   const summary = result ? result.backup! : await backupsIn(options).create();
   if (options.output === 'json') printJson(summary);
@@ -65,6 +68,7 @@ export async function showBackups(
 export async function restorePart(backup: string, options: Parameters<typeof restoreFromBackup>[2]): Promise<void> {
   const servers = await findRemoteServers(options);
   if (servers === undefined) return restoreFromBackup(terminalDialog, backup, options);
+  if (!options.dryRun) console.error(goesOn);
   await servers.act(terminalDialog, { type: 'backups/restore', namespace: '', name: posix.basename(backup), options });
 }
 

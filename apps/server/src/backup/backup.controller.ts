@@ -18,6 +18,9 @@ import { streamFromCommand } from './volume-command';
 /** Sends this server's volumes to the server that takes a backup, and hands restored volumes to their machines. */
 @Controller('backup')
 export class BackupController {
+  /** Of the last list. The dashboard asks for one every few seconds. */
+  private warnings = new Set<string>();
+
   constructor(
     private readonly local: LocalServer,
     @Inject(LOGGER) private readonly logger: Logger,
@@ -26,9 +29,13 @@ export class BackupController {
   @Operation('list')
   async list(@CallerSignal() signal: AbortSignal): Promise<BackupSummary[]> {
     const options = locationOptionsOf(await readLocalServer(this.local.directory.root));
-    return withLocation({ ...options, signal }, (location) =>
-      listBackups(location, (message) => this.logger.warn(message)),
+    const warnings = new Set<string>();
+    const backups = await withLocation({ ...options, signal }, (location) =>
+      listBackups(location, (message) => warnings.add(message)),
     );
+    for (const message of warnings) if (!this.warnings.has(message)) this.logger.warn(message);
+    this.warnings = warnings;
+    return backups;
   }
 
   @Operation('volumes')

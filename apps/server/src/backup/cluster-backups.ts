@@ -36,7 +36,7 @@ export class ClusterBackups {
     const { say } = this.dialog;
     const server = await readLocalServer(this.dataDir);
     const summary = (await withInterruption((signal) => takeBackup(server, { say, signal })))!;
-    say(`Verified ${summary.url}: ${formatBytes(summary.bytes)}, local volumes: ${summary.volumes}.`);
+    say(`Verified ${summary.url}: ${formatBytes(summary.bytes)}, volumes: ${summary.volumes}.`);
     for (const gap of describeGaps(summary)) this.note(`the backup ${gap}`);
     if (server.config.options.backupKeyFile === undefined)
       this.note(

@@ -73,7 +73,10 @@ export class ReportsService {
       return { ...server, sections: { ...server.sections, settings: { lines, problems: own } } };
     });
     const [items, nextCertificate] = [describeMachines(seen, disks), findNextCertificate(seen)];
-    return { items, problems, nextCertificate, status: { ...status, servers } };
+    const notes = seen.servers.flatMap((server) =>
+      'error' in server ? [] : ['backup', 'alerts'].flatMap((name) => server.sections[name]?.lines ?? []),
+    );
+    return { items, problems, notes: [...new Set(notes)], nextCertificate, status: { ...status, servers } };
   }
 
   private async readVolumes(): Promise<VolumeList> {

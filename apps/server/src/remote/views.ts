@@ -1,5 +1,5 @@
 import { type BackupList, type Machine, type ServerList, type UnclaimedData, type Volume } from '#servers-api';
-import { storageBytes, summarizeVolumes } from '#volumes/replicated';
+import { freeBytesIn, storageBytes, summarizeVolumes } from '#volumes/replicated';
 import { type DisksReport } from '../disks/disks.controller';
 import { type Observations } from '../health/observations';
 import { listSnapshots } from '../lifecycle/claim-snapshots';
@@ -16,11 +16,12 @@ export interface Scope {
 }
 
 export function describeMachines({ servers, api }: Observations, reports: DiskReports): Machine[] {
-  const nodes = 'error' in api ? [] : api.nodes;
+  const { nodes = [], pools = [], replicatedVolumes = [] } = 'error' in api ? {} : api;
   const workers = nodes.filter((node) => !servers.some(({ name }) => name === node.name));
   return [...servers, ...workers].map((machine): Machine => {
     const { name, address } = machine;
     const node = nodes.find((one) => one.name === name);
+    const pool = pools.find(({ metadata }) => metadata?.name === name);
     return {
       name,
       address,
@@ -29,7 +30,11 @@ export function describeMachines({ servers, api }: Observations, reports: DiskRe
         ? { problem: machine.error }
         : { version: machine.version, problem: node?.ready === false ? node.message : undefined }),
       components: 'processes' in machine ? machine.processes : [],
-      disks: reports.get(name)?.disks ?? [],
+      disks: (reports.get(name)?.disks ?? []).map((disk) =>
+        pool && disk.name === 'pool'
+          ? { ...disk, reservedBytes: disk.bytes - freeBytesIn(pool, replicatedVolumes) }
+          : disk,
+      ),
     };
   });
 }
@@ -52,12 +57,14 @@ export function describeVolumes(facts: ClaimFacts, reports: DiskReports, now: nu
   const volumes = facts.claims.flatMap((claim): Volume[] => {
     const { name, volume = '', size, diskUsage } = claim;
     const object = replicated.get(volume);
+    const expansion = `its expansion to ${size} waits for room in the pools; enlarge them, or ask for less`;
     if (object !== undefined)
       return summarizeVolumes([object], isReady, now).map((summary) => ({
         ...summary,
         kind: 'replicated',
         isPrimaryReady: isReady(summary.primary),
         snapshots: listSnapshots(object),
+        problem: summary.problem ?? (storageBytes(size) > summary.bytes ? expansion : undefined),
         hasLoss: (object.spec.losses ?? []).length > 0,
       }));
     const primary = nodes.find((node) => Object.hasOwn(facts.localRecords[node]!, volume));

@@ -10,7 +10,7 @@ interface Lists {
 }
 
 const group = 'servers.nestor.dev';
-/** A request that hangs must not leave the former response on the page as if it were current. A dead server delays lists by up to 30 s. */
+/** A request that hangs must not leave the former response on the page as if it were current. A slow backup location can take 30 s. */
 const timeoutMs = 45_000;
 
 export function serversPath(namespace: string | undefined, ...segments: string[]): string {

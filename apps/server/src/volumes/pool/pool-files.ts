@@ -82,7 +82,7 @@ export async function checkPool(directory: Directory, setting: string | undefine
   const room = Math.max(0, bavail - blocks * MIN_FREE_SHARE) * bsize;
   if (size - present > room)
     throw new UserError(
-      `a pool of ${setting} does not fit in ${parent}, which has room for ${formatBytes(present + room)}; pods need the rest of the disk`,
+      `a pool of ${setting} does not fit in ${parent}, which has room for ${formatBytes(present + room)}; pods need the rest of the disk, so free ${formatBytes(size - present - room)} there`,
     );
 }
 
