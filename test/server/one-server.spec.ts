@@ -203,6 +203,8 @@ describeWith(
         await expect(release('broken', shell('exit 1'))).rejects.toThrow('keeps exiting');
         expect(await compose('rollback')).toContain('to release 4');
         await compose('restart');
+        await compose('run', '--rm web busybox true');
+        await compose('up', '--no-build');
         await release('b');
         await compose('exec', 'db busybox touch /data/bad');
         for (let attempt = 0; attempt < 2; attempt++)
@@ -211,7 +213,7 @@ describeWith(
         expect(await onLaptop(curl)).toBe('a\n');
         await visitor.stop();
         expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['a', 'b']));
-        expect(await compose('exec', 'db busybox cat /data/log')).toBe('a\nbroken\na\na\nb\na\na\n');
+        expect(await compose('exec', 'db busybox cat /data/log')).toBe('a\nbroken\na\na\na\na\nb\na\na\n');
       }, 600_000);
     });
   },

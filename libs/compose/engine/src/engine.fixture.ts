@@ -27,7 +27,7 @@ interface Selection {
   readonly named?: readonly string[];
 }
 
-/** The project `shop` on a cluster in memory, whose Deployments get running pods whenever the engine pauses. */
+/** The project `shop` on a cluster in memory, whose Deployments get running pods and whose Jobs complete whenever the engine pauses. */
 export class Shop {
   readonly api = new FakeCluster();
   /** What the last command has reported. */
@@ -172,6 +172,22 @@ export class Shop {
       api.edit(resources.pods, `shop/${metadata!.name}`, (pod) =>
         Object.assign(pod, { status: { phase: 'Succeeded' } }),
       );
+    for (const { metadata: { name = '', uid = '' } = {}, spec } of api.list(resources.jobs)) {
+      const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name, uid, controller: true }];
+      const metadata = { ...spec!.template.metadata, namespace: 'shop', name: `${name}-0`, ownerReferences };
+      const containerStatuses = [{ restartCount: 0, state: { terminated: { exitCode: 0 } } }];
+      const pod = {
+        apiVersion: 'v1',
+        kind: 'Pod',
+        metadata,
+        spec: spec!.template.spec,
+        status: { phase: 'Succeeded', containerStatuses },
+      };
+      api.add(pod);
+      api.edit(resources.jobs, `shop/${name}`, (job) =>
+        Object.assign(job, { status: { conditions: [{ type: 'Complete', status: 'True' }] } }),
+      );
+    }
     for (const deployment of api.list(resources.deployments)) {
       const { replicas = 1, template } = deployment.spec!;
       this.removePods(deployment.metadata!.name!);

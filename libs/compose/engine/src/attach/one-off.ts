@@ -101,10 +101,9 @@ export async function createOneOffPod(
   const isGated = policies.length + secrets.length > 0;
   const workloads: LiveWorkload[] = (await objects.owned()).filter(isWorkload);
   const live = workloads.find((one) => one.metadata?.name === service.workload.metadata.name);
-  // After a rollback, the image that was built for the service is not the latest upload.
-  const isPinned = imageIdsOf(service.workload).some(([, id]) =>
-    [...readPins(live?.spec?.template).values()].includes(id),
-  );
+  // After a rollback, the image that was built for the service, or for another one, is not the latest upload.
+  const built = (service.build ? [service.workload] : workloads).flatMap(imageIdsOf);
+  const isPinned = built.some(([, id]) => [...readPins(live?.spec?.template).values()].includes(id));
   const manifest: Manifest & Pod = {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -1,11 +1,13 @@
 import { type Deployment } from '#api';
 import { objectId, type ServicePlan } from '#compose';
-import { readPins } from '#images/pins';
+import { imageNamesOf, readPins } from '#images/pins';
+import { jsonEquals } from '#machinery';
 import { addressKeyAnnotation, restartAnnotation } from '#pods';
 import { isStopped, keepOldestPods, listPods, overlaps, startWorkload } from '../control/workload-control';
 import { type Change, isCurrent, type LiveObject, type ProjectObjects } from '../state/project-objects';
-import { formatAnnotation, plannedRevision, renewPods } from '../state/revisions';
+import { formatAnnotation, pinImages, plannedRevision, renewPods } from '../state/revisions';
 import { type LiveWorkload } from '../state/service-state';
+import { isRecreated, keepsDeployedImages, type UpRequest } from './up-flags';
 
 /** On a workload: the IDs that its images had on this machine at the last `up`. */
 const imagesAnnotation = 'compose.nestor.dev/local-image-ids';
@@ -15,7 +17,7 @@ export interface ConvergenceRequest {
   readonly existing: readonly LiveObject[];
   /** By service. Undefined if the cluster's images cannot be read. */
   readonly imageIds?: ReadonlyMap<string, string>;
-  readonly isForced: (service: string) => boolean;
+  readonly flags: UpRequest;
 }
 
 /** Decides which services `up` replaces, by Docker's rules, and writes their workloads. */
@@ -35,7 +37,7 @@ export class Convergence {
     if (live === undefined || this.recreated.has(service.name)) return true;
     if (live.kind === 'Job' && !isCurrent(live, service.workload)) return true;
     // A rollback has pinned the Job, which otherwise runs the latest upload each time.
-    if (live.kind === 'Job' && readPins(live.spec?.template).size > 0) return true;
+    if (live.kind === 'Job' && isPinned(live) && this.takesLatestUploads()) return true;
     return service.dependencies.some(({ name, restart }) => restart && this.recreated.has(name));
   }
 
@@ -58,14 +60,14 @@ export class Convergence {
     const live: LiveWorkload | undefined = await objects.find(workload.kind, workload.metadata.name);
     if (live === undefined || this.replaces(service)) {
       if (live !== undefined && isStopped(live)) await objects.remove([live]);
-      return objects.apply(workload, this.annotate(service, newPodAnnotations(service)));
+      return objects.apply(workload, this.withNewPods(service, live));
     }
     if (isStopped(live) && live.kind === 'Deployment') {
       await objects.remove(await listPods(objects, live));
-      await objects.apply(workload, this.annotate(service, newPodAnnotations(service)));
+      await objects.apply(workload, this.withNewPods(service, live));
       return 'started';
     }
-    const isStarted = await startWorkload(objects, live);
+    const isStarted = await startWorkload(objects, live, keepsDeployedImages(this.request.flags));
     await keepOldestPods(objects, live, (workload as Deployment).spec?.replicas ?? 1);
     // With the annotations that the pods have, a new number of replicas replaces none of them.
     const scaled = this.annotate(service, live.spec?.template.metadata?.annotations);
@@ -78,6 +80,21 @@ export class Convergence {
     return isStarted ? 'started' : change;
   }
 
+  /** With `--no-build`, Jobs follow the other services, which leave their versions only when they are replaced. */
+  private takesLatestUploads(): boolean {
+    const { flags, services } = this.request;
+    if (keepsDeployedImages(flags)) return false;
+    return (
+      flags.build !== false || services.some((one) => this.recreated.has(one.name) && isPinned(this.existingOf(one)))
+    );
+  }
+
+  private withNewPods(service: ServicePlan, live: LiveWorkload | undefined): ServicePlan['workload'] {
+    const [before, now] = [live, service.workload].map((one) => imageNamesOf(one?.spec?.template.spec));
+    const pins = !this.takesLatestUploads() && jsonEquals(before, now) && pinImages(live?.spec?.template);
+    return this.annotate(service, { ...newPodAnnotations(service), ...pins });
+  }
+
   private existingOf({ workload }: ServicePlan): LiveWorkload | undefined {
     return this.request.existing.find((object) => objectId(object) === objectId(workload));
   }
@@ -86,7 +103,8 @@ export class Convergence {
     const live = this.existingOf(service);
     if (live === undefined) return false;
     const [before, now] = [live.metadata?.annotations?.[imagesAnnotation], this.imagesOf(service)];
-    if (memberNames(service).some(this.request.isForced) || (before && now && before !== now)) return true;
+    const isForced = memberNames(service).some((name) => isRecreated(name, this.request.flags));
+    if (isForced || (before && now && before !== now)) return true;
     const policy = live.spec?.template.metadata?.annotations?.[restartAnnotation];
     if (policy !== undefined && policy !== service.restart) return true;
     return !isCurrent(live, service.workload) && plannedRevision(live) !== plannedRevision(service.workload);
@@ -111,6 +129,10 @@ export class Convergence {
 /** The service, and the services that share its pod. */
 export function memberNames({ name, guests = [] }: ServicePlan): string[] {
   return [name, ...guests.map((guest) => guest.name)];
+}
+
+function isPinned(workload: LiveWorkload | undefined): boolean {
+  return readPins(workload?.spec?.template).size > 0;
 }
 
 function newPodAnnotations({ workload, restart }: ServicePlan): Record<string, string> {

@@ -17,7 +17,7 @@ import { checkFreePorts } from '../state/target';
 import { checkAdmission } from './admission';
 import { Convergence } from './convergence';
 import { reportVisiblePasswords, saltOf, withPrivateValues } from './private-values';
-import { isRecreated, type UpRequest, withoutDependencies, withoutNetworkObjects } from './up-flags';
+import { type UpRequest, withoutDependencies, withoutNetworkObjects } from './up-flags';
 
 interface PlanRequest extends ProjectContext {
   readonly objects: ProjectObjects;
@@ -74,8 +74,7 @@ export class Planner {
 
   private selectReplaced(services: Plan['services']): Plan['services'] {
     const { objects, existing, request } = this.given;
-    const isForced = (name: string): boolean => isRecreated(name, request);
-    const convergence = new Convergence(objects, { services, existing, isForced });
+    const convergence = new Convergence(objects, { services, existing, flags: request });
     return services.filter((service) => convergence.replaces(service));
   }
 

@@ -33,6 +33,11 @@ export function isRecreated(service: string, { forceRecreate, renewAnonVolumes, 
   return (forceRecreate === true || renewAnonVolumes === true) && (named.length === 0 || named.includes(service));
 }
 
+/** `run` must release neither the working tree nor an upload that a rollback has withdrawn. */
+export function keepsDeployedImages({ oneOff, build }: UpRequest): boolean {
+  return oneOff !== undefined && build !== true;
+}
+
 /** @throws UserError if a flag names a service that is not started */
 export function checkFlags(project: Project, named: readonly string[], { scale, exitCodeFrom, deps }: UpOptions): void {
   const started = deps === false && named.length > 0 ? named : project.selected;

@@ -32,7 +32,7 @@ import { findImageVolumes, type ImageVolumes } from './image-volumes';
 import { Planner } from './planner';
 import { saltOf } from './private-values';
 import { withRelease } from './record-release';
-import { isRecreated, type UpRequest, withFlags } from './up-flags';
+import { isRecreated, keepsDeployedImages, type UpRequest, withFlags } from './up-flags';
 
 const ADDRESS_WAIT = { timeoutMs: 5000, intervalMs: 200 };
 
@@ -107,7 +107,7 @@ export async function startProject(session: Session, given: Project, request: Up
   planner.reportVisibleValues(plan);
   const { services } = plan;
   const isForced = (name: string): boolean => isRecreated(name, request);
-  const convergence = new Convergence(objects, { services, existing, imageIds: volumes?.imageIds, isForced });
+  const convergence = new Convergence(objects, { services, existing, imageIds: volumes?.imageIds, flags: request });
   if (volumes !== undefined) protectContainerData(services, volumes, convergence, request, warn);
   const unstable = convergence
     .withoutStableAddress()
@@ -188,12 +188,12 @@ async function build(
   { cluster, objects, reporter }: Session,
   plan: Plan,
   existing: readonly LiveObject[],
-  { build: isForced, oneOff }: UpRequest,
+  request: UpRequest,
 ): Promise<ReadonlyMap<string, string>> {
   const all = withGuests(plan.services);
   const running = new Map(existing.flatMap(imageIdsOf));
-  // A remote cluster always gets a new build. `run` must not release the working tree that way.
-  const keepsImages = oneOff !== undefined && cluster.local === undefined && isForced !== true;
+  const isForced = request.build;
+  const keepsImages = cluster.local === undefined && keepsDeployedImages(request);
   const kept = new Set(all.filter(({ name }) => keepsImages && running.has(name)).map((one) => one.build?.tags[0]));
   const services = all.filter((one) => !kept.has(one.build?.tags[0]));
   if (isForced === false || services.every((service) => service.build === undefined)) return running;

@@ -1,0 +1,57 @@
+import { resources } from '#api';
+import { pinAnnotation, readPins } from '#images/pins';
+import { startWorkload } from '../control/workload-control';
+import { Shop } from '../engine.fixture';
+
+const id = `sha256:${'1'.repeat(64)}`;
+const pin = { [pinAnnotation]: `docker.io/library/app:latest=${id}` };
+const project = (changed = '') => {
+  const service = (name: string, restart: string) => [
+    name,
+    { image: 'app', restart, command: [String(name === changed)] },
+  ];
+  return {
+    services: Object.fromEntries([service('migrate', 'no'), service('web', 'always'), service('tool', 'always')]),
+  };
+};
+
+let shop: Shop;
+const job = () => shop.api.get(resources.jobs, 'shop/migrate')!;
+const jobVersions = () => [...readPins(job().spec!.template).values()];
+beforeEach(async () => {
+  shop = new Shop();
+  await shop.up(project());
+});
+
+it.each([
+  ['run', { oneOff: 'tool' }, '', [id]],
+  ['run with changed settings', { oneOff: 'tool' }, 'migrate', [id]],
+  ['up --no-build', { build: false }, '', [id]],
+  ['up --no-build that replaces a service', { build: false }, 'web', []],
+  ['run --build', { oneOff: 'tool', build: true }, '', []],
+  ['up', {}, '', []],
+])('keeps a Job that was rolled back in step with the services: %s', async (_, flags, changed, versions) => {
+  shop.api.edit(
+    resources.jobs,
+    'shop/migrate',
+    ({ spec }) => void Object.assign(spec!.template.metadata!.annotations!, pin),
+  );
+  shop.api.edit(
+    resources.deployments,
+    'shop/web',
+    ({ spec }) => void Object.assign(spec!.template.metadata!.annotations!, pin),
+  );
+  await shop.up(project(changed), flags);
+  expect(jobVersions()).toEqual(versions);
+});
+
+it('repeats a built Job with the version of its last pod', async () => {
+  shop.api.edit(
+    resources.jobs,
+    'shop/migrate',
+    ({ metadata }) => void Object.assign(metadata!.annotations!, { 'compose.nestor.dev/image-id': id }),
+  );
+  shop.api.edit(resources.pods, 'shop/migrate-0', ({ metadata }) => void Object.assign(metadata!.annotations!, pin));
+  await startWorkload(shop.session().objects, { ...job(), kind: 'Job' });
+  expect(jobVersions()).toEqual([id]);
+});
