@@ -66,7 +66,7 @@ describe('nestor compose on simulated nodes', () => {
   it('shows the cause of a failure, and does not start what depends on it', async () => {
     const failing = project.replace('echo migrated', `sh -c 'echo no such table; exit 3'`).replaceAll("'808", "'708");
     await expect(compose('failing', failing, 'up')).rejects.toThrow(
-      /migrate exited with code 3\nservice web was not started[^]*log: +no such table/,
+      /migrate exited with code 3\nservice web was not started[^]*log: +no such table[^]*compose ps --project-name failing .*--kubeconfig \S+ --all/,
     );
     expect(Object.keys(await podsIn('failing')).sort()).toEqual(['db', 'migrate']);
   });

@@ -278,7 +278,10 @@ export class Proxy {
     const { exchange, request, compiled, route } = routed;
     const { limits } = route;
     if (limits.bodyBytes > 0 && (request.bodyLength ?? 0) > limits.bodyBytes) {
-      return this.respond(routed, { status: 413, message: 'the body is too large' });
+      return this.respond(routed, {
+        status: 413,
+        message: `the body is too large; the limit is ${limits.bodyBytes} bytes`,
+      });
     }
     const count = compiled.count++;
     const chosen = chooseBackend(routed, count);

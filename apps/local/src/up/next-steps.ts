@@ -1,6 +1,7 @@
 import { join, relative } from 'node:path';
 import { type ClusterReport, packageRoot } from '#cluster';
 import { findProgram, pathDirectories } from '#host';
+import { shellWord } from '#terminal';
 
 const kubectlPage = 'https://kubernetes.io/docs/tasks/tools/#kubectl';
 
@@ -8,7 +9,7 @@ const kubectlPage = 'https://kubernetes.io/docs/tasks/tools/#kubectl';
 export function describeNextSteps(report: ClusterReport, env: NodeJS.ProcessEnv = process.env): string {
   const steps =
     report.settings?.['federation'] === undefined
-      ? ['kubectl get nodes', `kubectl apply -f ${quoted(examplePath())}`, 'kubectl rollout status deployment/hello']
+      ? ['kubectl get nodes', `kubectl apply -f ${shellWord(examplePath())}`, 'kubectl rollout status deployment/hello']
       : ['nestor federation join NAME --cluster-kubeconfig FILE', 'kubectl get clusters'];
   return [
     ...(hasKubectl(env) ? [] : [`kubectl is not on your PATH. To install it, see ${kubectlPage}\n`]),
@@ -19,8 +20,10 @@ export function describeNextSteps(report: ClusterReport, env: NodeJS.ProcessEnv 
 
 function selection({ context, kubeconfig }: ClusterReport): string[] {
   if (context?.isCurrent === true) return [];
-  if (context !== undefined) return [`kubectl config use-context ${quoted(context.name)}`];
-  return [process.platform === 'win32' ? `$env:KUBECONFIG="${kubeconfig}"` : `export KUBECONFIG=${quoted(kubeconfig)}`];
+  if (context !== undefined) return [`kubectl config use-context ${shellWord(context.name)}`];
+  return [
+    process.platform === 'win32' ? `$env:KUBECONFIG="${kubeconfig}"` : `export KUBECONFIG=${shellWord(kubeconfig)}`,
+  ];
 }
 
 /** Relative if it is below the working directory, as in a checkout. */
@@ -38,9 +41,4 @@ function isRootsHome({ context, kubeconfig }: ClusterReport, env: NodeJS.Process
 function hasKubectl({ PATH = '', PATHEXT = '.exe' }: NodeJS.ProcessEnv): boolean {
   const endings = process.platform === 'win32' ? ['', ...PATHEXT.split(';')] : [''];
   return endings.some((ending) => findProgram(`kubectl${ending}`, pathDirectories({ PATH })) !== undefined);
-}
-
-function quoted(word: string): string {
-  if (process.platform === 'win32') return /^[\w\\/.:@-]+$/.test(word) ? word : `"${word}"`;
-  return /^[\w/.:@-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }

@@ -1,8 +1,8 @@
 import { dataDirectory } from '#cluster';
 import { loadProject, type Project } from '#compose';
 import { buildProject, type Cluster, pullProject } from '#compose/engine';
-import { type ClusterOptions, localCluster, reporterFor, withCluster } from './cluster';
-import { namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
+import { localCluster, reporterFor, withCluster } from './cluster';
+import { type ClusterOptions, namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
 
 interface Options extends ClusterOptions {
   readonly quiet?: boolean;
@@ -19,7 +19,7 @@ export function build(
   if (options.pull) flags.push('--pull');
   if (options.quiet) flags.push('--quiet');
   if (options.ssh) flags.push(`--ssh=${options.ssh}`);
-  const reporter = reporterFor(warningPrinter());
+  const reporter = reporterFor(warningPrinter(), options);
   return withServices(named, options, (project, cluster) =>
     buildProject(project, flags, { cluster, reporter, namespace: namespaceOf(project.name, options) }),
   );

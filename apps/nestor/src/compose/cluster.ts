@@ -21,16 +21,15 @@ import {
 import { ApiError, errorMessage, hasReason, systemClock, UserError } from '#machinery';
 import { ChildExit } from '#terminal';
 import { terminalReporter } from '../image/terminal-reporter';
-import { type ComposeOptions, namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
-
-export interface ClusterOptions extends ComposeOptions {
-  readonly dataDir: string;
-  readonly kubeconfig?: string;
-  readonly context?: string;
-}
+import { adviseOnRole, completeAdvice } from './advice';
+import { type ClusterOptions, namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
 
 /** Calls `use` with the cluster that the options select. Errors of the API become messages for the user. */
-export async function withCluster<T>(options: ClusterOptions, use: (cluster: Cluster) => Promise<T>): Promise<T> {
+export async function withCluster<T>(
+  options: ClusterOptions,
+  use: (cluster: Cluster) => Promise<T>,
+  namespace?: string,
+): Promise<T> {
   const { access, directory } = await selectCluster(options).catch((error: unknown) => {
     throw error instanceof KubeconfigError ? new UserError(error.message) : error;
   });
@@ -49,11 +48,9 @@ export async function withCluster<T>(options: ClusterOptions, use: (cluster: Clu
   } catch (error) {
     if (directory !== undefined && hasReason(error, 'ServiceUnavailable'))
       throw new UserError(`the cluster at ${access.server} does not respond; see ${commandFor(directory, 'status')}`);
-    const lacksRole = hasReason(error, 'Forbidden') && /cannot \w+ resource/.test(errorMessage(error));
-    if (options.namespace === undefined && lacksRole)
-      throw new UserError(
-        `${errorMessage(error)}; changes need the role edit, and if your role is limited to one namespace, add --namespace`,
-      );
+    if (hasReason(error, 'Forbidden') && /cannot \w+ resource/.test(errorMessage(error)))
+      throw new UserError(`${errorMessage(error)}; ${adviseOnRole(options, access.namespace, namespace)}`);
+    if (error instanceof UserError) error.message = completeAdvice(error.message, options);
     throw error instanceof ApiError ? new UserError(error.message, { cause: error }) : error;
   } finally {
     await client.close();
@@ -66,10 +63,12 @@ export function withSession<T>(
   { name, files }: FoundProject,
   use: (session: Session) => Promise<T>,
 ): Promise<T> {
-  return withCluster(options, (cluster) => {
-    const objects = new ProjectObjects(cluster.client, systemClock, name, namespaceOf(name, options), files);
-    return use({ cluster, objects, source, reporter: reporterFor(source.warn) });
-  });
+  const namespace = namespaceOf(name, options);
+  const open = (cluster: Cluster): Promise<T> => {
+    const objects = new ProjectObjects(cluster.client, systemClock, name, namespace, files);
+    return use({ cluster, objects, source, reporter: reporterFor(source.warn, options) });
+  };
+  return withCluster(options, open, namespace);
 }
 
 /** For commands that need only the project's name. */
@@ -78,8 +77,14 @@ export function withRunningProject<T>(options: ClusterOptions, use: (session: Se
   return withProjectErrors(() => withSession(options, source, { name: projectNameOf(source) }, use));
 }
 
-export function reporterFor(warn: Warn): Reporter {
-  return { ...terminalReporter, warn, stdout: process.stdout, stderr: process.stderr };
+export function reporterFor(warn: Warn, options: ClusterOptions): Reporter {
+  return {
+    ...terminalReporter,
+    say: (text) => terminalReporter.say(completeAdvice(text, options)),
+    warn: (position, text) => warn(position, completeAdvice(text, options)),
+    stdout: process.stdout,
+    stderr: process.stderr,
+  };
 }
 
 export function localCluster(directory: DataDirectory): LocalCluster {

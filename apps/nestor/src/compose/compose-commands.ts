@@ -3,8 +3,8 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { durationMs } from '#machinery';
 import { dataDir } from '../options/common-options';
 import { integer, repeated, seconds } from '../options/parsers';
-import { type ClusterOptions } from './cluster';
 import { addEquivalents } from './equivalents';
+import { type ClusterOptions } from './options';
 
 /** Adds `nestor compose`, whose commands and flags are those of `docker compose`. */
 export function addComposeCommands(root: Command): void {

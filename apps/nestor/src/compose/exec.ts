@@ -4,7 +4,8 @@ import { execInPod } from '#client/streams';
 import * as engine from '#compose/engine';
 import { errorMessage, type Status, UserError } from '#machinery';
 import { ChildExit } from '#terminal';
-import { type ClusterOptions, withRunningProject } from './cluster';
+import { withRunningProject } from './cluster';
+import { type ClusterOptions } from './options';
 
 export interface TerminalOptions {
   /** False with `-T`. */

@@ -1,9 +1,9 @@
 // The commands that act on the services as they are in the cluster.
 import { createInterface } from 'node:readline';
 import * as engine from '#compose/engine';
-import { type ClusterOptions, withRunningProject, withSession } from './cluster';
+import { withRunningProject, withSession } from './cluster';
 import { exitWith } from './exec';
-import { projectOptionsOf, withProjectErrors } from './options';
+import { type ClusterOptions, projectOptionsOf, withProjectErrors } from './options';
 
 /** Makes a command of a function of the engine. */
 function command<Options>(act: (session: engine.Session, named: readonly string[], options: Options) => Promise<void>) {

@@ -15,6 +15,12 @@ export interface ComposeOptions {
   readonly namespace?: string;
 }
 
+export interface ClusterOptions extends ComposeOptions {
+  readonly dataDir: string;
+  readonly kubeconfig?: string;
+  readonly context?: string;
+}
+
 export function projectOptionsOf(options: ComposeOptions, warn: Warn = warningPrinter()): ProjectOptions {
   const { file: files, projectName, projectDirectory, envFile: envFiles, profile: profiles } = options;
   return { cwd: process.cwd(), env: process.env, files, projectName, projectDirectory, envFiles, profiles, warn };

@@ -2,7 +2,8 @@
 import { findPublishedPort, listProjects, listReplicas, type Replica } from '#compose/engine';
 import { systemClock } from '#machinery';
 import { alignColumns } from '#terminal';
-import { type ClusterOptions, withCluster, withRunningProject } from './cluster';
+import { withCluster, withRunningProject } from './cluster';
+import { type ClusterOptions } from './options';
 
 interface PsOptions extends ClusterOptions {
   readonly all?: boolean;

@@ -1,22 +1,27 @@
 import * as engine from '#compose/engine';
 import { terminalText } from '#machinery';
 import { alignColumns } from '#terminal';
-import { type ClusterOptions, reporterFor, withRunningProject } from './cluster';
-import { warningPrinter } from './options';
+import { reporterFor, withRunningProject } from './cluster';
+import { type ClusterOptions, warningPrinter } from './options';
 
 export async function releases(options: ClusterOptions & { format: 'table' | 'json' }): Promise<void> {
   const all = await withRunningProject(options, ({ objects }) => engine.listReleases(objects));
   if (options.format === 'json') return console.log(JSON.stringify(all));
   if (all.length === 0) return console.log('The project has no releases. Each up on a remote cluster records one.');
   const rows = all.map(({ number, time, author, status, command, images }) =>
-    [String(number), time, author, status, command, images.replaceAll('\n', '; ')].map((cell) =>
-      terminalText(cell || '-'),
-    ),
+    [
+      String(number),
+      time,
+      author.replace(/^system:serviceaccount:nestor-users:/, ''),
+      status,
+      command,
+      images.replaceAll('\n', '; '),
+    ].map((cell) => terminalText(cell || '-')),
   );
   console.log(alignColumns([['RELEASE', 'TIME', 'AUTHOR', 'STATUS', 'COMMAND', 'IMAGES'], ...rows]));
 }
 
 export function rollback(release: number | undefined, options: ClusterOptions & engine.RollbackOptions): Promise<void> {
-  const reporter = reporterFor(warningPrinter());
+  const reporter = reporterFor(warningPrinter(), options);
   return withRunningProject(options, (session) => engine.rollback({ ...session, reporter }, { ...options, release }));
 }

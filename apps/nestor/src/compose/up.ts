@@ -4,9 +4,10 @@ import * as engine from '#compose/engine';
 import { errorMessage } from '#machinery';
 import { onStopSignal } from '#process';
 import { reserveStandardOutput } from '#terminal';
-import { type ClusterOptions, withSession } from './cluster';
+import { completeAdvice } from './advice';
+import { withSession } from './cluster';
 import { exitWith, runAttached, type TerminalOptions, usesTerminal, withoutSeparator } from './exec';
-import { asUserError, projectOptionsOf, withProjectErrors } from './options';
+import { type ClusterOptions, asUserError, projectOptionsOf, withProjectErrors } from './options';
 import { formatReplicas } from './ps';
 
 /** Seconds that `run` and `watch` wait for services. */
@@ -22,11 +23,8 @@ export function up(named: readonly string[], options: ClusterOptions & engine.Up
       if (options.abortOnContainerExit === true)
         return exitWith(await engine.upUntilExit(session, project, { ...options, named, onStopSignal }));
       printSummary(await engine.up(session, project, { ...options, named }));
-      const flags = (['kubeconfig', 'context', 'namespace'] as const).map((flag) =>
-        options[flag] ? ` --${flag} ${options[flag]}` : '',
-      );
       if (options.detach !== true)
-        console.log(`The services keep running. Follow them with: nestor compose logs -f${flags.join('')}`);
+        console.log(completeAdvice('The services keep running. Follow them with: nestor compose logs -f', options));
     });
   });
 }

@@ -205,7 +205,10 @@ const watchRule = mapping(
   ['path', 'action'],
 );
 
-const domain = matching('a domain in lower case, such as shop.example.com', /^[a-z0-9-]+(\.[a-z0-9-]+)+$/);
+const domain = matching(
+  'a domain in lower case, such as shop.example.com or xn--bcher-kva.de, without wildcards',
+  /^[a-z0-9-]+(\.[a-z0-9-]+)+$/,
+);
 /** A file for staging must not inherit the domains of production. */
 const domains = replaced(oneOrList(list<string>(domain, (name) => name)));
 

@@ -170,8 +170,11 @@ describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose 
       const inNestor = (command: string, ...rest: string[]) =>
         cluster.nestor('compose', '-f', docker.path('compose.yaml'), ...command.split(' '), ...rest);
       const fill =
-        'cd /named; echo row >.a; ln .a hard; ln -s /etc/x link; mkdir "s p"; chown 70:71 . .a; chmod 4750 .a; chmod 750 .';
+        'cd /named; head -c 2097152 /dev/zero >big; echo row >.a; ln .a hard; ln -s /etc/x link; mkdir "s p"; chown 70:71 . .a; chmod 4750 .a; chmod 750 .';
       const list = 'cd /named; stat -c "%N %u:%g %a" . .a link "s p"; stat -c "%h %Y" hard; cat .a; echo .[a-z]* *';
+      const namespace = basename(docker.path('.'));
+      await cluster.kubectl('create', 'namespace', namespace);
+      await cluster.kubectl('create', 'quota', 'small', '-n', namespace, '--hard=requests.storage=10Mi');
       docker.write(settings);
       await inDocker('up -d db');
       await inDocker('exec -T db sh -ec', `until [ -e /www/index.html ]; do sleep 0.1; done; ${fill}`);
@@ -186,17 +189,21 @@ describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose 
       );
       await expect(interrupted).rejects.toMatchObject({ signal: 'SIGKILL' });
       await expect(inNestor('up -d db')).rejects.toThrow(/the import of the volume \S+ has not ended/);
+      const { stderr } = await inNestor('import-volumes');
+      expect(stderr).toMatch(/data has 2\S* MiB in a claim of 1Mi.*edit pvc data/);
       // Without an engine, this user's pods have only one user ID.
-      expect((await inNestor('import-volumes')).stderr.includes('data have lost their owners')).toBe(!isLong);
+      expect(stderr.includes('data have lost their owners')).toBe(!isLong);
       await inNestor('up db');
       expect((await inNestor('exec -T db sh -ec', `${list}; wc -l </anonymous/starts; : >newer`)).stdout).toBe(
         `${isLong ? expected : expected.replaceAll('70:71', '0:0')}2\n`,
       );
       expect((await inNestor('import-volumes')).stdout).toContain('Volume data was imported before');
-      await expect(inNestor('import-volumes --overwrite')).rejects.toThrow('run nestor compose stop first');
+      await expect(inNestor('import-volumes --overwrite')).rejects.toThrow(
+        /run nestor compose stop --file \S+ .*first/,
+      );
 
       await inNestor('stop');
-      await cluster.kubectl('annotate', '-n', basename(docker.path('.')), 'pvc/data', 'compose.nestor.dev/import-');
+      await cluster.kubectl('annotate', '-n', namespace, 'pvc/data', 'compose.nestor.dev/import-');
       await expect(inNestor('import-volumes data')).rejects.toThrow('the volume data has data in the cluster');
       if (!isLong) return;
       await inNestor('import-volumes --overwrite data');

@@ -89,7 +89,8 @@ export class ChunkReader {
   private startChunk(): void {
     this.extras = 0;
     this.total += this.size;
-    if (this.total > this.maximumBytes) throw new HttpError(413, 'the body is too large');
+    if (this.total > this.maximumBytes)
+      throw new HttpError(413, `the body is too large; the limit is ${this.maximumBytes} bytes`);
     this.state = this.size === 0 ? 'trailer' : 'data';
   }
 

@@ -53,7 +53,7 @@ export async function requireIdleVolume(volume: string): Promise<string> {
 }
 
 /** Calls `use` with a tar archive that has the directory `volume`. Rejects if the archive may be incomplete or inconsistent. */
-export async function readDockerVolume(volume: string, use: (archive: Readable) => Promise<void>) {
+export async function readDockerVolume<T>(volume: string, use: (archive: Readable) => Promise<T>): Promise<T> {
   const label = `${readerLabel}=${volume}`;
   try {
     // Docker reads a volume only through a container. It never starts, so an empty archive will do as its image.
@@ -62,13 +62,14 @@ export async function readDockerVolume(volume: string, use: (archive: Readable) 
     const starts = await requireIdleVolume(volume);
     const child = spawn('docker', ['cp', `${container}:/volume`, '-']);
     const copying = Promise.all([text(child.stderr), once(child, 'exit'), use(child.stdout)]);
-    const [problem] = await copying.finally(() => {
+    const [problem, , result] = await copying.finally(() => {
       child.kill('SIGKILL');
       child.stdout.destroy();
     });
     if (child.exitCode !== 0) throw new UserError(`cannot read Docker's volume ${volume}: ${problem.trim()}`);
     if ((await requireIdleVolume(volume)) !== starts)
       throw new UserError(`a container has used Docker's volume ${volume} during the copy; run the command again`);
+    return result;
   } finally {
     // This includes what an interrupted command has left.
     for (const kind of ['container', 'image'])

@@ -1,7 +1,7 @@
 // Copies Docker's volumes into claims. The files arrive in a directory of the claim, and take their place only when all are there.
 import { randomUUID } from 'node:crypto';
 import { PassThrough, Readable } from 'node:stream';
-import { resources } from '#api';
+import { type PersistentVolumeClaim, resources } from '#api';
 import {
   anonymousClaimName,
   claimNameOf,
@@ -12,7 +12,7 @@ import {
   throwAll,
 } from '#compose';
 import { readTar, type TarHeader } from '#images/tar';
-import { errorMessage, UserError } from '#machinery';
+import { errorMessage, formatBytes, parseQuantity, quantityToNumber, UserError } from '#machinery';
 import { isPodTerminal } from '#pods';
 import { uses } from '../control/removal';
 import { claimsOf, importAnnotation } from '../state/import-state';
@@ -145,8 +145,9 @@ async function planImports(
 
 async function copy(session: Session, volume: VolumeImport, files: ContainerFiles, pod: LivePod): Promise<void> {
   session.reporter.say(`Copying Docker's volume ${volume.source}`);
+  let bytes: number;
   try {
-    await readDockerVolume(volume.source, (archive) => receive(session, volume, files, archive));
+    bytes = await readDockerVolume(volume.source, (archive) => receive(session, volume, files, archive));
     await requireIdleClaim(session, volume, pod);
   } catch (error) {
     await files.run(['rm', '-rf', staging]).catch((other: unknown) => session.reporter.sayProblem(errorMessage(other)));
@@ -155,16 +156,32 @@ async function copy(session: Session, volume: VolumeImport, files: ContainerFile
   await setState(session, volume, 'incomplete');
   await files.run(['sh', '-ec', scripts.replace]);
   await setState(session, volume, 'complete');
-  session.reporter.say(`Volume ${volume.key} imported`);
+  session.reporter.say(`Volume ${volume.key} imported: ${formatBytes(bytes)}`);
+  await warnIfOverfull(session, volume, bytes);
 }
 
-/** BusyBox's tar ignores sizes from 8 GiB and owners that it cannot set. So this checks the largest file, and one of each owner. */
+/** A local volume takes more than its size, so the copy succeeds. Docker tells the size of a volume only by sending it. */
+async function warnIfOverfull({ objects, reporter }: Session, { key, claim }: VolumeImport, bytes: number) {
+  const { name } = claim.metadata;
+  const live = (await objects.find(claim.kind, name)) as PersistentVolumeClaim | undefined;
+  const size = live?.spec?.resources?.requests?.['storage'];
+  if (size === undefined || bytes <= quantityToNumber(parseQuantity(size))) return;
+  const problem = `${key} has ${formatBytes(bytes)} in a claim of ${size}, so its services are stopped when the disk is nearly full`;
+  reporter.warn(undefined, `${problem}; raise requests.storage with kubectl -n ${objects.namespace} edit pvc ${name}`);
+}
+
+/**
+ * BusyBox's tar ignores sizes from 8 GiB and owners that it cannot set. So this checks the largest file, and one of each owner.
+ * Resolves with the bytes of all files.
+ */
 async function receive({ reporter }: Session, { key }: VolumeImport, files: ContainerFiles, archive: Readable) {
   const [stdin, inspected] = [archive.pipe(new PassThrough()), archive.pipe(new PassThrough())];
   const owners = new Map<string, string>();
   let largest: TarHeader | undefined;
+  let bytes = 0;
   const inspect = async (): Promise<void> => {
     for await (const { header } of readTar(inspected)) {
+      bytes += header.size;
       if (header.type === 'symlink' || header.path.includes('\n')) continue;
       owners.set(`${header.uid}:${header.gid}`, header.path);
       if (header.size > (largest?.size ?? 0)) largest = header;
@@ -180,6 +197,7 @@ async function receive({ reporter }: Session, { key }: VolumeImport, files: Cont
   const causes = 'a cluster without root needs subordinate IDs, and IDs above 2097151 need --image debian';
   if (await differs('%u:%g', [...owners]))
     reporter.warn(undefined, `files of ${key} have lost their owners; ${causes}`);
+  return bytes;
 }
 
 function setState({ objects }: Session, { claim }: VolumeImport, state: 'incomplete' | 'complete'): Promise<void> {

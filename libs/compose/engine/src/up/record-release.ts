@@ -35,6 +35,12 @@ export async function withRelease<T>(session: Session, recording: Recording, cha
     const release = { ...facts, number, time: formatTime(objects.clock.now()), images, digest };
     await createRelease(objects, release, { manifests, dependencies: recording.dependencies });
     reporter.say(`Release ${number} ${facts.command ? facts.status : 'is what ran before'}`);
+    if (
+      facts.command.startsWith('up') &&
+      facts.status === 'failed' &&
+      earlier.some(({ status }) => status === 'deployed')
+    )
+      reporter.say('Return to the last deployed release with: nestor compose rollback');
     await pruneReleases(objects, [...earlier, release]);
   };
   const record = async (hasSucceeded: boolean): Promise<void> => {

@@ -72,6 +72,7 @@ it('records the whole project after an up of one service, as failed while anothe
   await shop.up(version(1));
   await shop.up(version(2), { named: ['web'] });
   await expect(shop.up(broken())).rejects.toThrow('ErrImagePull');
+  expect(shop.lines.at(-1)).toContain('nestor compose rollback');
   await shop.up(version(2, { db: server('db:2') }), { named: ['db'] });
   await back();
   expect([container('db').image, container('web').image]).toEqual(['db:1', 'web:2']);

@@ -1,0 +1,29 @@
+import { defaultDataDirectory } from '#cluster';
+import { adviseOnRole, completeAdvice } from './advice';
+
+const plain = { dataDir: defaultDataDirectory(process.env) };
+
+it.each([
+  [{}, ''],
+  [{ context: 'ann', namespace: 'shop' }, ' --namespace shop --context ann'],
+  [{ file: ['a.yaml', 'b $&.yaml'] }, " --file a.yaml --file 'b $&.yaml'"],
+  [{ dataDir: '/other' }, ' --data-dir /other'],
+])('repeats %j in each advised command', (options, flags) => {
+  expect(
+    completeAdvice('See nestor compose ps --all, and nestor compose logs SERVICE.', { ...plain, ...options }),
+  ).toBe(`See nestor compose ps${flags} --all, and nestor compose logs${flags} SERVICE.`);
+});
+
+it('gives kubectl only the cluster, and leaves a command that is only mentioned', () => {
+  const text = 'the pod a of nestor compose run has the port; kubectl -n shop delete pod a ends it';
+  expect(completeAdvice(text, { ...plain, context: 'ann', projectName: 'shop' })).toBe(
+    text.replace('kubectl', 'kubectl --context ann'),
+  );
+});
+
+it("advises the context's namespace only if it differs and the user has named none", () => {
+  expect(adviseOnRole(plain, 'shop', 'store')).toMatch(/add --namespace shop$/);
+  expect(adviseOnRole(plain, undefined, 'store')).toMatch(/add --namespace$/);
+  expect(adviseOnRole(plain, 'shop', 'shop')).toMatch(/role edit in shop$/);
+  expect(adviseOnRole({ ...plain, namespace: 'blog' }, 'shop', 'blog')).toMatch(/role edit in blog$/);
+});
