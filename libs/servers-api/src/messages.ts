@@ -123,6 +123,8 @@ export interface UnclaimedData {
   readonly nodes: readonly string[];
   readonly size?: string;
   readonly deletedAt?: string;
+  /** Of its ReplicatedVolume. */
+  readonly createdAt?: string;
   /** It was in use at this time or later, in milliseconds; 0 if that is unknown. */
   readonly usedAt: number;
 }
@@ -139,6 +141,8 @@ export interface Progress {
   readonly text?: string;
   readonly warning?: string;
   readonly error?: string;
+  /** With `error`: it concerns only a part, and the rest of the plan applies. */
+  readonly isPartial?: boolean;
   readonly done?: true;
   /** With `done`, for a new backup. */
   readonly backup?: BackupSummary;

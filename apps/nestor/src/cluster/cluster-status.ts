@@ -5,7 +5,9 @@ import { describeSummaries } from '../volume/list';
 
 function describeNode(node: ClusterStatus['nodes'][number] | undefined): string {
   if (node === undefined) return 'unknown';
-  return node.ready ? terminalText(node.pressure.join(', ')) || 'ready' : 'not ready';
+  return node.ready
+    ? terminalText(node.pressure.join(', ')) || (node.isCordoned ? 'ready, cordoned' : 'ready')
+    : 'not ready';
 }
 
 export function describeCluster({ servers, nodes, notes = [], replicatedVolumes }: ClusterStatus): string {

@@ -53,7 +53,7 @@ export async function showBackups(
     return console.log(`There are no backups${location ? ` in ${location}` : '. Take one with nestor server backup'}.`);
   const rows = backups.map(({ createdAt, bytes: size, volumes, server = '-', name, url = name, ...gaps }) => [
     formatTime(Date.parse(createdAt)),
-    backupProblems(gaps).length > 0 ? 'incomplete' : 'verified',
+    backupProblems(gaps).length + gaps.missingVolumes.length > 0 ? 'incomplete' : 'verified',
     size === undefined ? '-' : formatBytes(size),
     volumes === undefined
       ? `${gaps.missingVolumes.length} missing`

@@ -1,5 +1,6 @@
 import { type Command } from 'commander';
 import { type AdministratorOptions } from '#cluster';
+import { errorMessage, hasReason, UserError } from '#machinery';
 import { type VolumeAction } from '#servers-api';
 import { terminalDialog } from '#terminal';
 import { dataDir, kubeconfigHelp, outputOption } from '../options/common-options';
@@ -58,7 +59,9 @@ export function addVolumeCommands(volume: Command): void {
     .option('--class <name>', 'the new StorageClass', 'replicated')
     .option('--size <quantity>', "the new size, which is enforced (default: the claim's)")
     .option('--dry-run', 'only print what would be done', false)
-    .action(async (claim: string, flags: Flags & { class: string }) => (await volumes(flags)).migrate(claim, flags));
+    .action(async (claim: string, flags: Flags & { class: string }) =>
+      (await volumes(flags)).migrate(claim, flags).catch(explainRefusal),
+    );
   const withPlan = (added: Command): Command =>
     added
       .option('--dry-run', 'only print what would be done', false)
@@ -71,8 +74,13 @@ export function addVolumeCommands(volume: Command): void {
     .argument('<volume>', 'as nestor status or nestor volume list prints it')
     .option('--as <claim>', 'another claim: namespace/name; without a namespace, in default')
     .option('--size <quantity>', 'the size of the claim (default: the size that it had)')
-    .action(async (name: string, flags: Flags) => (await volumes(flags)).adopt(name, flags));
+    .action(async (name: string, flags: Flags) => (await volumes(flags)).adopt(name, flags).catch(explainRefusal));
   withPlan(command('discard', 'delete data that has no claim, for good'))
     .argument('<volume>', 'as nestor volume list prints it')
-    .action(async (name: string, flags: Flags) => (await volumes(flags)).discard(name, flags));
+    .action(async (name: string, flags: Flags) => (await volumes(flags)).discard(name, flags).catch(explainRefusal));
+}
+
+function explainRefusal(error: unknown): never {
+  if (!hasReason(error, 'Forbidden')) throw error;
+  throw new UserError(`this command needs an administrator of the cluster: ${errorMessage(error)}`);
 }

@@ -49,6 +49,7 @@ export type ServerReport = ServerStatus | (ServerAddress & Failure);
 
 export interface NodeReport extends ServerAddress {
   readonly ready: boolean;
+  readonly isCordoned?: boolean;
   readonly message: string;
   /** The pressure conditions that are true, such as `DiskPressure`. */
   readonly pressure: readonly string[];
@@ -153,7 +154,7 @@ async function readApi(directory: ServerDirectory, servers: readonly ServerAddre
       ]),
     );
   const { recoveries = [] } = readServerIdentity(directory);
-  const nodes = nodeList.items.map(({ metadata, status }): NodeReport => {
+  const nodes = nodeList.items.map(({ metadata, spec, status }): NodeReport => {
     const ready = findCondition(status, 'Ready');
     const host = findCondition(status, 'HostFailure');
     const tunnels = findCondition(status, wireGuard.condition);
@@ -167,6 +168,7 @@ async function readApi(directory: ServerDirectory, servers: readonly ServerAddre
     return {
       name,
       isAwaited,
+      isCordoned: spec?.unschedulable,
       isFormerServer: wasDropped && !servers.some((server) => server.name === name),
       address: status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '',
       ready: ready?.status === 'True',

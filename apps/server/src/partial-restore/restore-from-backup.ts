@@ -22,6 +22,9 @@ interface RestorePartOptions extends Omit<LocationOptions, 'location'>, Administ
   readonly dryRun: boolean;
 }
 
+/** All that the message does not name has been restored, or would be after a dry run. */
+export class PartialRestoreError extends UserError {}
+
 /** `nestor server backup restore`: restores the namespace, claim or machine that the options name into the running cluster. */
 export async function restoreFromBackup({ say }: Dialog, backup: string, options: RestorePartOptions): Promise<void> {
   const part = parsePart(options);
@@ -45,7 +48,7 @@ export async function restoreFromBackup({ say }: Dialog, backup: string, options
   if (actions.includes('keep') && !options.overwrite) say('Objects that exist are kept. --overwrite replaces them.');
   if (options.dryRun) say('This was a dry run. Nothing was changed.');
   if (problems.length > 0)
-    throw new UserError(`not everything can be restored:\n  ${problems.map(terminalText).join('\n  ')}`);
+    throw new PartialRestoreError(`not everything can be restored:\n  ${problems.map(terminalText).join('\n  ')}`);
   const changes = actions.filter((action) => action !== 'keep' && action !== 'skip');
   if (!options.dryRun) say(`Restored ${countOf(changes.length, 'object')}.`);
 }

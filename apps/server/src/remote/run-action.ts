@@ -10,7 +10,7 @@ import { backupProblems } from '../backup/backup-catalog';
 import { ClusterBackups } from '../backup/cluster-backups';
 import { findClaim, findVolume } from '../lifecycle/cluster-volumes';
 import { VolumeCommands } from '../lifecycle/volume-commands';
-import { restoreFromBackup } from '../partial-restore/restore-from-backup';
+import { PartialRestoreError, restoreFromBackup } from '../partial-restore/restore-from-backup';
 import { readClaimFacts } from '../unclaimed/read-claim-facts';
 import { findUnclaimedData } from '../unclaimed/unclaimed-data';
 import { isOwnData } from './views';
@@ -36,7 +36,10 @@ export async function runAction({ dataDir }: AdministratorOptions): Promise<void
   send({});
   const heartbeat = setInterval(send, HEARTBEAT_MS, {});
   const cluster = { dataDir, onBehalfOf: request.user };
-  const result = await perform(dialog, cluster, request).catch((error: unknown) => ({ error: errorMessage(error) }));
+  const result = await perform(dialog, cluster, request).catch((error: unknown) => ({
+    error: errorMessage(error),
+    isPartial: error instanceof PartialRestoreError,
+  }));
   if (!request.options.dryRun)
     await asAdministrator({ dataDir }, (client) => recordResult(client, request, result)).catch((error: unknown) =>
       dialog.warn(`Note: cannot record the result in an event: ${errorMessage(error)}.`),

@@ -42,13 +42,14 @@ describe("a namespace's view", () => {
   it.each<[string, Partial<UnclaimedData>, boolean]>([
     ['its deleted claim', {}, true],
     ['its deleted local claim', { kind: 'local', usedAt: Date.parse(after) }, true],
+    ['a volume that its claim has given up', { state: 'released', deletedAt: undefined, createdAt: after }, true],
     ['a claim of a namespace with a longer name', { claim: 'shop-2/db' }, false],
     ['data without a claim', { claim: undefined }, false],
     ['a claim of an earlier namespace', { deletedAt: before }, false],
     ['a local claim of an earlier namespace whose deletion was noted late', { kind: 'local' }, false],
     [
-      'a retained volume that still gets snapshots',
-      { state: 'released', deletedAt: undefined, usedAt: Date.parse(after) },
+      'a retained volume of an earlier namespace that still gets snapshots',
+      { state: 'released', deletedAt: undefined, createdAt: before, usedAt: Date.parse(after) },
       false,
     ],
   ])('decides about %s', (_, change, isOwn) => {

@@ -78,10 +78,10 @@ export function describeVolumes(facts: ClaimFacts, reports: DiskReports, now: nu
 }
 
 /** Whether the members of a namespace may see data without a claim, and bring it back. */
-export function isOwnData({ claim, kind, state, deletedAt, usedAt }: UnclaimedData, scope: Scope): boolean {
+export function isOwnData({ claim, kind, state, createdAt, deletedAt, usedAt }: UnclaimedData, scope: Scope): boolean {
   if (!claim?.startsWith(`${scope.namespace}/`)) return false;
-  // A node that was down notes the deletion of a local volume late. A released volume has no time of deletion.
-  const existedAt = kind === 'local' ? usedAt : Date.parse(deletedAt ?? '');
+  // A node that was down notes the deletion of a local volume late.
+  const existedAt = kind === 'local' ? usedAt : Date.parse(deletedAt ?? createdAt ?? '');
   return state === 'adopting' || existedAt >= scope.since;
 }
 

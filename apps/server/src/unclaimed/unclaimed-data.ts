@@ -94,7 +94,8 @@ function findReplicated({ replicatedVolumes, readyNodes }: ClaimFacts, volumes: 
       quantityOf(spec.bytes),
       latestOf(Object.values(status.copies).flatMap(({ snapshot, history = [] }) => snapshot ?? history)),
     ];
-    return [{ volume: metadata.name, kind: 'replicated', state, claim, nodes, size, deletedAt, usedAt }];
+    const createdAt = metadata.creationTimestamp;
+    return [{ volume: metadata.name, kind: 'replicated', state, claim, nodes, size, createdAt, deletedAt, usedAt }];
   });
 }
 

@@ -66,7 +66,7 @@ export class DatabaseVolume implements OnApplicationBootstrap {
       if (volume === undefined && !this.isClaimed && this.services.storesLogs()) await this.createClaim();
     } else if (!isHere) {
       const server = volume.spec.move?.to ?? volume.spec.primary;
-      const message = `it runs only on ${server}, which has its replicated volume; run this command there, or see nestor volume list`;
+      const message = `it runs only on ${server}, which has its replicated volume; run this command there. If that server has just failed, try again in a minute, or see nestor volume list`;
       await this.services.placeDatabase(new LogsElsewhereError(server, message));
       await this.detach();
     } else if (this.attached === undefined) {

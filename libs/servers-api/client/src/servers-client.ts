@@ -43,7 +43,7 @@ export class ServersClient {
       reason = errorMessage(error);
     }
     if (last.done) return last;
-    const lost = `the connection to ${this.access.server} was lost (${reason}). The action may go on; an event has its result`;
+    const lost = `the connection to ${this.access.server} was lost (${reason}). Unless its server has failed, the action goes on, and kubectl events -n ${namespace || 'kube-system'} will show its result`;
     throw new UserError(terminalLines(last.error ?? lost));
   }
 
