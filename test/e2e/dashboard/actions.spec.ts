@@ -115,10 +115,12 @@ describeWith(['postgres', 'chromium'], 'actions of the dashboard', () => {
       expect(await post(user, 'restart', {})).toMatch(/"error":.*is forbidden/);
     }
     expect(await post(member, 'restart', { dryrun: true })).toContain('BadRequest');
+    expect(await post(member, 'rollback', { release: 1, jobs: 'false' })).toContain('BadRequest');
     expect(await post(member, 'restart', { dryRun: true })).toContain('web restarts, and keeps serving');
     await member.getByRole('link', { name: 'shop.test' }).waitFor();
     for (const user of [member, stranger]) expect(await violations(user)).toEqual([]);
-    await member.getByRole('row', first).getByRole('button').click();
+    await member.getByRole('row', { name: /#2 up.*Current.*Apply again/ }).waitFor();
+    await member.getByRole('row', first).getByRole('button', { name: 'Roll back to this' }).click();
     const dialog = member.getByRole('dialog');
     await dialog.getByText('web is replaced with shop:1, and keeps serving').waitFor();
     expect(await readImages()).toBe('shop:2 shop:2');
@@ -128,6 +130,15 @@ describeWith(['postgres', 'chromium'], 'actions of the dashboard', () => {
     expect(await dialog.getByRole('log').textContent()).toMatch(/migrate has completed\nService web updated/);
     expect(await readImages()).toBe('shop:1 shop:1');
     await viewer.getByRole('row', { name: /#3 rollback 1.*serviceaccount:shop:edit/ }).waitFor();
+
+    await member.keyboard.press('Escape');
+    await member.getByRole('row', { name: '#2 up' }).getByRole('button').click();
+    await dialog.getByLabel('services that run once').uncheck();
+    await dialog.getByRole('button', { name: 'Show plan' }).click();
+    await dialog.getByLabel('Type shop to confirm').fill('shop');
+    await dialog.getByRole('button', { name: 'Roll back' }).click();
+    await dialog.getByText('Done', { exact: true }).waitFor();
+    expect(await readImages()).toBe('shop:2 shop:1');
     await Promise.all([member, viewer, stranger].map((user) => user.context().close()));
     await cluster.nestor('compose', '-p', 'shop', 'down');
   }, 180_000);

@@ -14,11 +14,22 @@ const machine = { address: '10.0.0.11', role: 'server', version: '0.3.0', compon
 const disk = { name: 'data', bytes: 100 * GIB, uses: { images: 9 * GIB, volumes: 20 * GIB } } as const;
 const servers: ServerList = {
   items: [
-    { ...machine, name: 'host1', disks: [{ ...disk, usedBytes: 60 * GIB }] },
+    {
+      ...machine,
+      name: 'host1',
+      disks: [
+        { ...disk, usedBytes: 60 * GIB },
+        { name: 'pool', bytes: 10 * GIB, usedBytes: GIB, reservedBytes: 7 * GIB },
+      ],
+    },
     { ...machine, name: 'host2', disks: [{ ...disk, usedBytes: 30 * GIB, fullAt: inDays(3.5) }] },
     { ...machine, name: 'host3', disks: [], components: [], problem: 'connecting timed out' },
   ],
-  problems: [{ id: 'host3', summary: 'host3 does not respond', nextStep: 'start the machine' }],
+  problems: [
+    { id: 'host3', summary: 'host3 does not respond', nextStep: 'start the machine' },
+    { id: 'backup/failed', summary: 'the backup was interrupted', nextStep: 'run nestor server backup' },
+  ],
+  notes: ['next backup: due now', 'alerts: off; set alertUrlFile'],
   nextCertificate: { name: 'shop.example.com', expires: inDays(40.5) },
 };
 const backup = { url: 's3://backups/nestor-prod-20260101T030000Z.tar', server: 'host1', bytes: GIB, problems: [] };
@@ -38,7 +49,7 @@ const volumes: VolumeList = {
     usedBytes: GIB / 4,
     primary: 'host1',
     isPrimaryReady: index !== 1,
-    standbys: [{ node: 'host2', ageSeconds: index < 2 ? null : 5 }],
+    standbys: [{ node: index === 2 ? 'host3' : 'host2', ageSeconds: index === 0 ? null : 5 }],
     snapshots: [{ name: 'before', kind: 'named', time: inDays(-1), nodes: ['host1'] }],
   })),
   unclaimed: [{ volume: 'pvc-old', kind: 'local', state: 'deleted', claim: 'shop0/data', nodes: ['host1'], usedAt: 0 }],
@@ -75,12 +86,65 @@ describeWith(['postgres', 'chromium'], 'the states of servers in the dashboard',
     await serve({ servers, backups, volumes });
     await lab.navigate(page, '/');
     await page.getByText(/host2 is full in 3d.*not measured: host3/).waitFor();
-    await eventually(async () => expect(await verdicts('progress')).toEqual(['9d ago', '2 / 100']));
-    expect(await verdicts('danger')).toEqual(['1', '60 %']);
+    await eventually(async () => expect(await verdicts('progress')).toEqual(['9d ago']));
+    await page.getByText('shop1/data has a problem').waitFor();
+    expect(await verdicts('danger')).toEqual(['2', '60 %', '3 / 100']);
+    await page.getByText('alerts: off').waitFor();
+    expect(await page.evaluate('document.documentElement.scrollHeight')).toBe(800);
     expect(await verdicts('success')).toEqual(['in 40d']);
     expect(await violations(page)).toEqual([]);
     await serve({ '\\w+': { kind: 'Status', message: 'no server responds' } }, 503);
     await eventually(async () => expect(await verdicts('neutral')).toEqual(Array(5).fill('Unknown')), 30_000);
+  });
+
+  it('leads from a failed backup to the backups, which show it and the next one', async () => {
+    await serve({ servers, backups, volumes });
+    await lab.navigate(page, '/');
+    await page.getByRole('link', { name: 'Go to the backups' }).click();
+    await button('Take a backup').waitFor();
+    await page.getByText('next backup: due now').waitFor();
+    expect(await page.locator('.notice-title').allTextContents()).toEqual(['the backup was interrupted']);
+  });
+
+  it('shows what a pool has reserved, and what other files use', async () => {
+    await serve({ servers });
+    await lab.navigate(page, '/servers');
+    await page.getByText('Reserved for volumes').waitFor();
+    expect(await page.locator('.meter').allTextContents()).toEqual(
+      expect.arrayContaining(['Other files31 GiB 31 %', 'Reserved for volumes7 GiB 70 %']),
+    );
+  });
+
+  it('refuses to expand a volume to a malformed size', async () => {
+    await serve({ volumes });
+    await lab.navigate(page, '/volumes?claim=shop1/data');
+    await button('Expand').click();
+    await page.getByLabel('Size').fill('1GB');
+    await page.keyboard.press('Enter');
+    expect(await page.getByRole('dialog').getByRole('alert').textContent()).toContain('1GB is not a size');
+  });
+
+  it('leads from a request in the history to its result', async () => {
+    const target = { id: '1', time: inDays(0), namespace: 'shop', name: 'files' };
+    const changes = [{ path: '', after: { spec: { type: 'volumes/snapshot' } } }];
+    const request = {
+      ...target,
+      kind: 'ServerAction',
+      verb: 'create',
+      user: 'system:serviceaccount:nestor-users:bob',
+      changes,
+    };
+    const result = { ...target, kind: 'PersistentVolumeClaim', type: 'Warning', reason: 'ActionFailed' };
+    await page.route(/history.changes/, (route) => route.fulfill({ json: { items: [request] } }));
+    await page.route(/history.events.*kind=PersistentVolumeClaim&name=files/, (route) =>
+      route.fulfill({ json: { items: [result] } }),
+    );
+    await lab.navigate(page, '/history');
+    expect(await page.locator('.history-title').textContent()).toMatch(
+      /^bob requested the action volumes.snapshot: files/,
+    );
+    await page.getByRole('link', { name: 'See whether it succeeded' }).click();
+    await page.getByText('ActionFailed').waitFor();
   });
 
   it('warns about the gaps of a new backup', async () => {
@@ -125,5 +189,36 @@ describeWith(['postgres', 'chromium'], 'the states of servers in the dashboard',
     await page.getByRole('dialog').getByRole('button', { name: 'Promote a standby' }).click();
     await page.getByText('The connection ended without a result').waitFor();
     expect(bodies).toEqual([{ dryRun: true }, { dryRun: true, to: 'host2' }, { to: 'host2' }]);
+  });
+
+  // This test comes last, because it stops the cluster.
+  it('warns about the volumes of a drain, and says so when the dashboard stops halfway', async () => {
+    const { cluster } = lab;
+    await cluster.kubectl('run', 'web', '--image=web', '--overrides={"metadata":{"finalizers":["example.com/hold"]}}');
+    await cluster.kubectl('wait', 'pod/web', '--for=condition=Ready');
+    const primary = await cluster.kubectl('get', 'pod/web', '-o', 'jsonpath={.spec.nodeName}');
+    const database = { ...volumes.items[3], primary, claim: 'kube-system/nestor-database' };
+    const local = { ...database, claim: 'blog/files', kind: 'local', standbys: [] };
+    await serve({
+      servers: { items: [{ ...machine, name: primary, disks: [] }] },
+      volumes: { items: [database, local, ...volumes.items] },
+    });
+    await lab.navigate(page, '/servers');
+    await button('Drain').click();
+    const dialog = page.getByRole('dialog');
+    for (const text of [
+      /The dashboard moves/,
+      /uncordon the node: blog.files$/,
+      /standby: kube-system.nestor-database$/,
+    ])
+      await dialog.getByText(text).waitFor();
+    await dialog.getByLabel('Evict pods without a controller').check();
+    await dialog.getByRole('button', { name: 'Drain' }).click();
+    await dialog.getByText('is terminating').waitFor();
+    expect(await dialog.getByRole('alert').count()).toBe(0);
+    // From here on, Chromium logs each failed attempt to reconnect.
+    page.removeAllListeners('console');
+    await cluster.nestor('down');
+    await dialog.getByRole('alert').getByText('the drain has not finished').waitFor();
   });
 });

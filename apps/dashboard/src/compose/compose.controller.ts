@@ -89,11 +89,11 @@ function parseOptions({ namespace, project, action }: Target, body: unknown) {
   if ([namespace, project].some((name) => name === '' || isValidLabelValue(name).length > 0))
     throw badRequest('the name of the namespace or project is invalid');
   if (!isObject(body)) throw badRequest('the body must be an object');
-  const { dryRun = false, release, ...unknown } = body;
-  const isReleaseValid = action === 'rollback' ? Number.isInteger(release) : release === undefined;
-  if (typeof dryRun !== 'boolean' || !isReleaseValid || Object.keys(unknown).length > 0)
-    throw badRequest('the body takes only the boolean dryRun, and a rollback needs the number release');
-  return { dryRun, release: release as number | undefined };
+  const { dryRun = false, jobs = true, release, ...unknown } = body;
+  const suitsAction = action === 'rollback' ? Number.isInteger(release) : release === undefined && !('jobs' in body);
+  if (typeof dryRun !== 'boolean' || typeof jobs !== 'boolean' || !suitsAction || Object.keys(unknown).length > 0)
+    throw badRequest('the body takes the boolean dryRun; a rollback also the boolean jobs, and needs a release number');
+  return { dryRun, jobs, release: release as number | undefined };
 }
 
 /** Neither action builds images or copies the output of containers. */

@@ -18,7 +18,7 @@ export const resourceTitles = defineMessages({
     configmaps: 'ConfigMaps',
     secrets: 'Secrets',
     persistentvolumeclaims: 'Volume claims',
-    persistentvolumes: 'Volumes',
+    persistentvolumes: 'Persistent volumes',
     serviceaccounts: 'Service accounts',
     'roles.rbac.authorization.k8s.io': 'Roles',
     'rolebindings.rbac.authorization.k8s.io': 'Role bindings',

@@ -1,7 +1,7 @@
 import { useState } from 'react';
 import type * as api from '#api';
 import { findType } from '../cluster';
-import { Age, Notice, Section, Spinner, Status } from '../components';
+import { Age, Check, Notice, Section, Spinner, Status } from '../components';
 import { useDashboardApi } from '../dashboard-api';
 import { defineMessages, useMessages } from '../i18n';
 import { useCluster, useFeed } from '../kubernetes-react';
@@ -11,6 +11,7 @@ import { usePageTitle } from '../router/page-title';
 import { LogViewer } from '../tools';
 import { ActionButton } from '../tools/actions/object-actions';
 import { RequestError } from '../tools/common/request-error';
+import { shortUserName } from '../user-name';
 import { projectLabel } from './projects';
 import { ServiceTable, useProjects } from './projects-page';
 
@@ -33,6 +34,10 @@ const messages = defineMessages({
     actions: 'Actions',
     restart: 'Restart',
     rollback: 'Roll back',
+    returnTo: 'Roll back to this',
+    reapply: 'Apply again',
+    current: 'Current',
+    jobs: 'Also roll back the services that run once, such as migrations',
   },
   zh: {
     loading: '正在加载',
@@ -52,6 +57,10 @@ const messages = defineMessages({
     actions: '操作',
     restart: '重启',
     rollback: '回滚',
+    returnTo: '回滚到此发布',
+    reapply: '重新应用',
+    current: '当前',
+    jobs: '同时回滚只运行一次的服务，例如数据库迁移',
   },
 });
 
@@ -61,7 +70,7 @@ export function ProjectPage({ namespace, name }: ProjectAddress) {
   usePageTitle(`${name} · Compose`);
   const client = useDashboardApi();
   const { discovery, feeds } = useCluster();
-  const [open, setOpen] = useState<{ action: 'restart' | 'rollback'; release?: number }>();
+  const [open, setOpen] = useState<{ action: 'restart' | 'rollback'; release?: number; jobs?: boolean }>();
   const select = (resource: string, label: string) => {
     const type = findType(discovery, resource);
     return type && feeds.objects(type, { namespace, labelSelector: `${label}=${name}` });
@@ -82,6 +91,12 @@ export function ProjectPage({ namespace, name }: ProjectAddress) {
   const [services] = found.projects.values();
   const hosts = (ingresses?.items ?? []).flatMap(({ spec }: api.Ingress) => spec?.tls?.[0]?.hosts ?? []);
   const releases = (records?.items ?? []).map(({ data = {} }: api.ConfigMap) => data);
+  releases.sort((a, b) => Number(b['number']) - Number(a['number']));
+  const latest = releases[0]?.['number'];
+  const showStatus = ({ number, status }: Record<string, string>) => {
+    if (status === 'failed') return <Status tone="danger">{t.failed}</Status>;
+    return services && number === latest ? <Status tone="success">{t.current}</Status> : t.deployed;
+  };
   const access = { verb: 'update', group: 'apps', resource: 'deployments', namespace };
   // The logs are those of a Service that selects all pods of the project.
   const serviceType = findType(discovery, 'services');
@@ -108,22 +123,22 @@ export function ProjectPage({ namespace, name }: ProjectAddress) {
       )}
       <Section title={t.releases}>
         <RowTable
-          rows={releases.sort((a, b) => Number(b['number']) - Number(a['number']))}
+          rows={releases}
           rowKey={({ number = '' }) => number}
           empty={t.noReleases}
           columns={[
             [t.release, ({ number, command }) => `#${number} ${command}`],
             [t.age, ({ time }) => <Age since={time} />],
-            [t.author, ({ author }) => author],
-            [t.status, ({ status }) => (status === 'failed' ? <Status tone="danger">{t.failed}</Status> : t.deployed)],
+            [t.author, ({ author = '' }) => shortUserName(author)],
+            [t.status, showStatus],
             [t.images, ({ images }) => images?.split('\n').map((line) => <div key={line}>{line}</div>)],
             [
               t.actions,
               ({ number }) => (
                 <ActionButton
-                  label={t.rollback}
+                  label={number === latest ? t.reapply : t.returnTo}
                   access={access}
-                  run={() => setOpen({ action: 'rollback', release: Number(number) })}
+                  run={() => setOpen({ action: 'rollback', release: Number(number), jobs: true })}
                 />
               ),
             ],
@@ -143,11 +158,16 @@ export function ProjectPage({ namespace, name }: ProjectAddress) {
           submit={t[open.action]}
           client={client}
           path={`${projectPath({ namespace, name })}/${open.action}`}
-          body={{ release: open.release }}
+          body={{ release: open.release, jobs: open.jobs }}
           hasPlan
+          plansAtOnce
           confirmName={open.action === 'rollback' ? name : undefined}
           onClose={() => setOpen(undefined)}
-        />
+        >
+          {open.jobs !== undefined && (
+            <Check label={t.jobs} isChecked={open.jobs} onChange={(jobs) => setOpen({ ...open, jobs })} />
+          )}
+        </OperationDialog>
       )}
     </div>
   );

@@ -13,7 +13,7 @@ export interface ComposeService {
   name: string;
   project: { namespace: string; name: string };
   workload: { resource: string; namespace: string | undefined; name: string };
-  state: 'Running' | 'Pending' | 'Completed' | 'Failed' | 'Stopped';
+  state: 'Running' | 'NotReady' | 'Pending' | 'Completed' | 'Failed' | 'Stopped';
   runningPod: string | undefined;
   /** As `docker compose ps` prints them, without the address. */
   ports: string[];
@@ -61,7 +61,10 @@ function isRunning({ status }: api.Pod): boolean {
 
 function computeState(pods: readonly api.Pod[]): ComposeService['state'] {
   const containers = pods.flatMap(({ status }) => status?.containerStatuses ?? []);
-  if (containers.some(({ ready }) => ready)) return 'Running';
+  const conditions = pods.flatMap(({ status }) => status?.conditions ?? []);
+  if (conditions.some(({ type, status }) => type === 'Ready' && status === 'True')) return 'Running';
+  // Containers keep their last status when their node stops responding.
+  if (containers.some(({ ready }) => ready)) return 'NotReady';
   // `nestor compose stop` ends pods by their deadline.
   if (pods.every(({ status }) => status?.reason === 'DeadlineExceeded')) return 'Stopped';
   const exits = containers.flatMap(({ state, lastState }) => state?.terminated ?? lastState?.terminated ?? []);

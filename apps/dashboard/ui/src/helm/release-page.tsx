@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'react';
 import { nameOfType } from '../cluster';
-import { Notice, Section, Spinner, Tabs } from '../components';
+import { Check, Notice, Section, Spinner, Tabs } from '../components';
 import { useMessages } from '../i18n';
 import { type Discovery, type KubernetesObject } from '../kubernetes';
 import { useCluster } from '../kubernetes-react';
@@ -124,10 +124,7 @@ function ValuesView({ release, revision, previous }: Omit<RevisionViewProps, 'ta
   const changes = previous && t.changes(previous.number, revision.number);
   return (
     <>
-      <label className="check">
-        <input type="checkbox" checked={hasDefaults} onChange={(event) => setDefaults(event.target.checked)} />
-        {t.withDefaults}
-      </label>
+      <Check label={t.withDefaults} isChecked={hasDefaults} onChange={setDefaults} />
       <TextCard title={t.values} text={textOf(release) || t.noValues} />
       {changes && (
         <div className="stack">

@@ -5,6 +5,7 @@ import { defineMessages, useMessages } from '../i18n';
 import { useCluster } from '../kubernetes-react';
 import { Link, objectPath } from '../router';
 import { usePages } from '../use-pages';
+import { shortUserName } from '../user-name';
 import { ChangedFields } from './changed-fields';
 import { type Change, fetchHistory, type HistoryItems, type HistoryQuery, type PastEvent } from './requests';
 
@@ -17,7 +18,8 @@ const messages = defineMessages({
     choose: 'Choose a namespace that your account has access to.',
     failed: 'The history cannot be loaded',
     create: 'created',
-    request: 'started an action on',
+    request: (action: string) => `requested the action ${action}:`,
+    result: 'See whether it succeeded',
     update: 'changed',
     delete: 'deleted',
     times: (count: number) => `${count} times`,
@@ -30,7 +32,8 @@ const messages = defineMessages({
     choose: '请选择您有权访问的命名空间。',
     failed: '无法加载历史记录',
     create: '创建了',
-    request: '发起了操作：',
+    request: (action) => `请求了操作 ${action}：`,
+    result: '查看是否成功',
     update: '更改了',
     delete: '删除了',
     times: (count) => `${count} 次`,
@@ -128,14 +131,16 @@ function ChangeItem({ change }: { change: Change }) {
   const t = useMessages(messages);
   const { time, user, manager, verb, group, resource, kind, namespace, name } = change;
   // The actions of servers are recorded with their options, and create no object.
-  const action = kind === 'ServerAction' ? (change.changes[0]?.after as { spec: object } | undefined) : undefined;
-  const options = Object.entries(action?.spec ?? {}).map(([path, after]: [string, unknown]) => ({ path, after }));
+  const action = kind === 'ServerAction' ? (change.changes[0]?.after as { spec: { type?: string } }) : undefined;
+  const { type = '', ...given } = action?.spec ?? {};
+  const options = Object.entries(given).map(([path, after]) => ({ path, after }));
+  const results = namespace ? `kind=PersistentVolumeClaim&name=${name}` : 'kind=ServerAction';
   return (
     <Entry
       time={time}
       title={
         <>
-          <strong>{user}</strong> {action ? t.request : t[verb]}{' '}
+          <strong title={user}>{shortUserName(user)}</strong> {action ? t.request(type) : t[verb]}{' '}
           <ObjectName
             resource={action ? undefined : nameOfType({ group, plural: resource })}
             kind={kind}
@@ -147,6 +152,7 @@ function ChangeItem({ change }: { change: Change }) {
     >
       {manager && <p className="muted small">{manager}</p>}
       {action && <ChangedFields change={{ ...change, changes: options }} />}
+      {action && <Link to={`/history?show=events&since=30d&${results}`}>{t.result}</Link>}
       {verb === 'update' && <ChangedFields change={change} />}
     </Entry>
   );

@@ -1,2 +1,3 @@
 export { OperationDialog } from './operation-dialog';
 export { RowTable } from './row-table';
+export { ServerNotices } from './server-notices';

@@ -40,8 +40,10 @@ interface OperationDialogProps {
   /** By default the Kubernetes API. */
   client?: Pick<KubernetesClient, 'send'>;
   body?: object;
-  /** The same body must first succeed with `dryRun: true`. Without `children`, that starts at once. */
+  /** The same body must first succeed with `dryRun: true`. */
   hasPlan?: boolean;
+  /** Whether the dry run starts when the dialog opens. By default it does if there are no `children`. */
+  plansAtOnce?: boolean;
   /** For an action that can lose data: the name that the user must type. */
   confirmName?: string;
   onClose: () => void;
@@ -76,7 +78,7 @@ export function OperationDialog(props: OperationDialogProps) {
     void start(body);
   };
   useEffect(() => {
-    if (hasPlan && !children) showPlan();
+    if (hasPlan && (props.plansAtOnce ?? !children)) showPlan();
   }, []);
 
   const actions = (

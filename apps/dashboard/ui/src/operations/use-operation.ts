@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'react';
 import { ApiError, type KubernetesClient } from '../kubernetes';
 import { readProgress } from './progress';
-import { listGaps } from './servers-api';
+import { listGaps } from '../servers-api';
 
 export interface Run {
   /** `unknown`: the connection ended before the server reported a result. */

@@ -15,8 +15,9 @@ export interface PodSummary extends KubernetesObject {
 export function summarize(pod: Pod): PodSummary {
   const { name, namespace, uid, resourceVersion } = pod.metadata;
   const holdsResources = !!pod.spec?.nodeName && !isFinished(pod);
-  const { phase, containerStatuses = [] } = pod.status ?? {};
-  const isReady = phase === 'Running' && containerStatuses.every(({ ready }) => ready);
+  const { phase, conditions = [] } = pod.status ?? {};
+  // The containers of a node that does not respond keep their last status; only the condition changes.
+  const isReady = conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
   return {
     metadata: { name, namespace, uid, resourceVersion },
     phase: phase ?? 'Unknown',

@@ -1,7 +1,8 @@
 import type { BackupList, ServerList, VolumeList } from '#servers-api';
-import { formatAge, Notice, Status, type Tone } from '../components';
+import { formatAge, Status, type Tone } from '../components';
 import { defineMessages, useMessages } from '../i18n';
-import { hasFailedWith, listGaps, useServersList } from '../operations/servers-api';
+import { ServerNotices } from '../operations/server-notices';
+import { hasFailedWith, listGaps, useServersList } from '../servers-api';
 import { Link } from '../router';
 import { type Polled } from '../use-polled';
 
@@ -24,7 +25,8 @@ const messages = defineMessages({
     lasts: 'not full within a year',
     unmeasured: (servers: string) => `not measured: ${servers}`,
     failing: (claim: string) => `${claim} has a problem`,
-    nextStep: 'Next step:',
+    never: 'Never',
+    loading: 'Checking the servers…',
   },
   zh: {
     title: '安全状况',
@@ -44,7 +46,8 @@ const messages = defineMessages({
     lasts: '一年内不会写满',
     unmeasured: (servers) => `未测量：${servers}`,
     failing: (claim) => `${claim} 存在问题`,
-    nextStep: '下一步：',
+    never: '从未备份',
+    loading: '正在检查服务器…',
   },
 });
 
@@ -68,7 +71,7 @@ function judgeProblems({ problems }: ServerList, t: Words): Verdict {
 function judgeBackups({ items, warnings }: BackupList, t: Words): Verdict {
   const good = items.findLast(({ missingVolumes, problems }) => missingVolumes.length + problems.length === 0);
   const detail = items.slice(-1).flatMap(listGaps).length > 0 ? t.gaps : warnings[0];
-  if (!good) return { tone: 'danger', text: warnings.length > 0 ? t.unknown : t.none, detail };
+  if (!good) return { tone: 'danger', text: warnings.length > 0 ? t.unknown : t.never, detail };
   const ageMs = -msUntil(good.createdAt);
   return { tone: detail || ageMs > freshBackupMs ? 'progress' : 'success', text: t.ago(formatAge(ageMs)), detail };
 }
@@ -99,9 +102,14 @@ function judgeDisks({ items }: ServerList, t: Words): Verdict | undefined {
   return { tone, text: `${Math.round(fullest.share * 100)} %`, detail };
 }
 
-function judgeStandbys({ items }: VolumeList, t: Words): Verdict {
-  const single = items.filter(({ standbys }) => standbys.every(({ ageSeconds }) => ageSeconds === null));
-  const failing = items.find(({ problem }) => problem);
+function judgeStandbys({ items }: VolumeList, t: Words, servers?: ServerList): Verdict {
+  const isDown = (node: string) => servers?.items.some(({ name, problem }) => name === node && problem);
+  // Without a primary, one standby is the only copy.
+  const single = items.filter(({ standbys, isPrimaryReady }) => {
+    const usable = standbys.filter(({ node, ageSeconds }) => ageSeconds !== null && !isDown(node));
+    return usable.length < (isPrimaryReady ? 1 : 2);
+  });
+  const failing = items.find(({ isPrimaryReady }) => !isPrimaryReady) ?? items.find(({ problem }) => problem);
   const text = single.length > 0 ? `${single.length} / ${items.length}` : t.none;
   if (failing) return { tone: 'danger', text, detail: t.failing(failing.claim) };
   return { tone: single.length > 0 ? 'progress' : 'success', text };
@@ -121,8 +129,10 @@ export function Safety({ namespace }: { namespace: string | undefined }) {
   const backups = useServersList('backups', namespace);
   const volumes = useServersList('volumes', namespace);
   const lists = [servers, backups, volumes];
-  if (lists.some((list) => hasFailedWith(list, 404)) || lists.every(({ value, error }) => !value && !error))
-    return null;
+  if (lists.some((list) => hasFailedWith(list, 404))) return null;
+  if (lists.every(({ value, error }) => !value && !error)) return <p className="muted">{t.loading}</p>;
+  // The certificates of servers are named `server/purpose`.
+  const certificatePage = servers.value?.nextCertificate?.name.includes('/') ? '/servers' : '/domains';
 
   function tile<T>(title: string, to: string, list: Polled<T>, judge: (value: T, t: Words) => Verdict | undefined) {
     if (hasFailedWith(list, 403)) return null;
@@ -144,14 +154,10 @@ export function Safety({ namespace }: { namespace: string | undefined }) {
         {tile(t.problems, '/servers', servers, judgeProblems)}
         {tile(t.backup, '/backups', backups, judgeBackups)}
         {tile(t.disk, '/servers', servers, judgeDisks)}
-        {tile(t.standby, '/volumes', volumes, judgeStandbys)}
-        {tile(t.certificate, '/domains', servers, judgeCertificate)}
+        {tile(t.standby, '/volumes', volumes, (list) => judgeStandbys(list, t, servers.value))}
+        {tile(t.certificate, certificatePage, servers, judgeCertificate)}
       </div>
-      {servers.value?.problems.map(({ id, summary, nextStep }) => (
-        <Notice key={id} kind="error" title={summary}>
-          {t.nextStep} {nextStep}
-        </Notice>
-      ))}
+      {servers.value && <ServerNotices {...servers.value} />}
     </section>
   );
 }

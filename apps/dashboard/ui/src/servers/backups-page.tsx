@@ -1,11 +1,11 @@
 import { useState } from 'react';
 import type { BackupGaps } from '#servers-api';
 import { useNamespace } from '../cluster';
-import { Notice, Status, TextField } from '../components';
+import { Check, Notice, Status, TextField } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { useCluster } from '../kubernetes-react';
-import { OperationDialog, RowTable } from '../operations';
-import { actionAccess, listGaps, serversPath, useServersList } from '../operations/servers-api';
+import { OperationDialog, RowTable, ServerNotices } from '../operations';
+import { actionAccess, listGaps, serversPath, useServersList } from '../servers-api';
 import { formatBytes } from '../quantity';
 import { ActionButton } from '../tools/actions/object-actions';
 import { PolledPage } from './polled-page';
@@ -56,6 +56,7 @@ export function BackupsPage() {
   const namespace = useNamespace();
   // The list for a namespace has neither sizes nor places.
   const list = useServersList('backups', useCluster().ownNamespaces.length > 0 ? namespace : undefined);
+  const servers = useServersList('servers').value;
   const [isTaking, setTaking] = useState(false);
   const [restored, setRestored] = useState<string>();
   const access = actionAccess('backups', 'restore');
@@ -66,6 +67,7 @@ export function BackupsPage() {
           <div>
             <ActionButton label={t.take} access={actionAccess('backups')} run={() => setTaking(true)} />
           </div>
+          {servers && <ServerNotices {...servers} section="backup/" />}
           {warnings.map((warning) => (
             <Notice key={warning} kind="warning" title={warning} />
           ))}
@@ -76,8 +78,8 @@ export function BackupsPage() {
               empty={t.none}
               columns={[
                 [t.time, ({ createdAt }) => new Date(createdAt).toLocaleString()],
-                [t.size, ({ bytes }) => bytes && formatBytes(bytes)],
-                [t.place, ({ url, server }) => url && `${url} (${server})`],
+                [t.size, ({ bytes }) => (bytes ? formatBytes(bytes) : '–')],
+                [t.place, ({ url, server }) => (url ? `${url} (${server})` : '–')],
                 [t.missing, (backup) => <Gaps {...backup} />],
                 [
                   t.actions,
@@ -137,10 +139,7 @@ function RestoreDialog({ backup, onClose }: { backup: string; onClose: () => voi
       <TextField label={t.source} hint={t.sourceHint} required value={source} onChange={setSource} />
       <TextField label={t.as} value={as} onChange={setAs} />
       <TextField label={t.toNode} value={toNode} onChange={setToNode} />
-      <label className="check">
-        <input type="checkbox" checked={overwrite} onChange={(event) => setOverwrite(event.target.checked)} />
-        {t.overwrite}
-      </label>
+      <Check label={t.overwrite} isChecked={overwrite} onChange={setOverwrite} />
     </OperationDialog>
   );
 }

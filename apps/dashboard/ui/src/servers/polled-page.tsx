@@ -1,7 +1,7 @@
 import { type ReactNode } from 'react';
 import { Notice, Spinner } from '../components';
 import { defineMessages, useMessages } from '../i18n';
-import { hasFailedWith } from '../operations/servers-api';
+import { hasFailedWith } from '../servers-api';
 import { usePageTitle } from '../router/page-title';
 import { RequestError } from '../tools/common/request-error';
 import { type Polled } from '../use-polled';

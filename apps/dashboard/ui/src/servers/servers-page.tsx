@@ -1,9 +1,9 @@
-import type { Disk, DiskUse, Machine } from '#servers-api';
+import type { Disk, Machine } from '#servers-api';
 import { type Node } from '../api-types';
 import { Notice, Section, Status } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { useCluster, useFeed } from '../kubernetes-react';
-import { useServersList } from '../operations/servers-api';
+import { useServersList } from '../servers-api';
 import { Meter } from '../overview/meter';
 import { formatBytes } from '../quantity';
 import { Link, objectPath } from '../router';
@@ -27,6 +27,8 @@ const messages = defineMessages({
     volumes: 'Local volumes',
     logs: 'Logs',
     used: 'Used',
+    reserved: 'Reserved for volumes',
+    other: 'Other files',
     full: (date: string) => `At the present rate, it is full on ${date}.`,
   },
   zh: {
@@ -45,6 +47,8 @@ const messages = defineMessages({
     volumes: '本地卷',
     logs: '日志',
     used: '已用',
+    reserved: '已为卷预留',
+    other: '其他文件',
     full: (date) => `按当前速度，将于 ${date} 写满。`,
   },
 });
@@ -87,16 +91,18 @@ function MachineCard({ name, role, address, version, problem, components, disks 
   );
 }
 
-function DiskUsage({ name, bytes, usedBytes, uses = {}, fullAt }: Disk) {
+function DiskUsage({ name, bytes, usedBytes, reservedBytes, uses, fullAt }: Disk) {
   const t = useMessages(messages);
+  const other = Object.values(uses ?? {}).reduce((rest, size) => rest - size, usedBytes);
+  const parts = { ...uses, ...(uses && other > 0 && { other }), ...(reservedBytes && { reserved: reservedBytes }) };
   return (
     <div>
       <h3>
         {t[name]} <span className="muted">{formatBytes(bytes)}</span>
       </h3>
       <Meter label={t.used} value={usedBytes} of={bytes} text={formatBytes(usedBytes)} kind="usage" />
-      {Object.entries(uses).map(([use, size]) => (
-        <Meter key={use} label={t[use as DiskUse]} value={size} of={bytes} text={formatBytes(size)} />
+      {Object.entries(parts).map(([use, size]) => (
+        <Meter key={use} label={t[use as keyof typeof parts]} value={size} of={bytes} text={formatBytes(size)} />
       ))}
       {fullAt && <p>{t.full(new Date(fullAt).toLocaleDateString())}</p>}
     </div>

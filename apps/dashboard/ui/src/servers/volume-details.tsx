@@ -4,7 +4,7 @@ import { Age, Section } from '../components';
 import { useDashboardApi } from '../dashboard-api';
 import { useMessages } from '../i18n';
 import { RowTable } from '../operations';
-import { actionAccess } from '../operations/servers-api';
+import { actionAccess } from '../servers-api';
 import { formatBytes } from '../quantity';
 import { ActionButton } from '../tools/actions/object-actions';
 import { RequestError } from '../tools/common/request-error';

@@ -4,7 +4,8 @@ import { useMessages } from '../i18n';
 import { patchTypes } from '../kubernetes';
 import { useCluster } from '../kubernetes-react';
 import { OperationDialog } from '../operations';
-import { serversPath } from '../operations/servers-api';
+import { parseQuantity } from '../quantity';
+import { serversPath } from '../servers-api';
 import { ActionDialog } from '../tools/actions/action-dialog';
 import { volumeMessages } from './volume-messages';
 
@@ -37,8 +38,13 @@ export function VolumeDialog({ action, claim, snapshot, volume, onClose }: Volum
   if (action === 'expand') {
     const path = `/api/v1/namespaces/${namespace}/persistentvolumeclaims/${name}`;
     const body = { spec: { resources: { requests: { storage: text } } } };
+    const expand = async (): Promise<void> => {
+      // The API's error for a malformed quantity quotes the whole claim.
+      if (parseQuantity(text) === undefined) throw new Error(t.badSize(text));
+      await client.request('PATCH', path, { body, contentType: patchTypes.merge });
+    };
     return (
-      <ActionDialog {...frame} run={() => client.request('PATCH', path, { body, contentType: patchTypes.merge })}>
+      <ActionDialog {...frame} run={expand}>
         <TextField label={t.size} hint={t.sizeHint} required value={text} onChange={setText} />
       </ActionDialog>
     );

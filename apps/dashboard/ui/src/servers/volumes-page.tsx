@@ -1,12 +1,13 @@
 import { useState } from 'react';
 import type { UnclaimedData, Volume } from '#servers-api';
 import { useNamespace } from '../cluster';
-import { Age, Button, formatAge, onDemand, Section, Status } from '../components';
+import { Age, formatAge, onDemand, Section, Status } from '../components';
 import { useMessages } from '../i18n';
 import { RowTable } from '../operations';
-import { useServersList } from '../operations/servers-api';
+import { actionAccess, useServersList } from '../servers-api';
 import { formatBytes } from '../quantity';
 import { Link, useLocation } from '../router';
+import { ActionButton } from '../tools/actions/object-actions';
 import { PolledPage } from './polled-page';
 import { VolumeDialog, type VolumeRequest } from './volume-dialog';
 import { volumeMessages } from './volume-messages';
@@ -67,9 +68,10 @@ function VolumeTable({ volumes }: { volumes: readonly Volume[] }) {
 
 function UnclaimedTable({ rows, open }: { rows: readonly UnclaimedData[]; open: (request: VolumeRequest) => void }) {
   const t = useMessages(volumeMessages);
+  const access = (claim: string) => actionAccess('volumes', 'undelete', claim.split('/')[0]);
   const undelete = ({ claim, volume, state }: UnclaimedData) =>
     claim && state !== 'superseded' ? (
-      <Button onClick={() => open({ action: 'undelete', claim, volume })}>{t.undelete}</Button>
+      <ActionButton label={t.undelete} access={access(claim)} run={() => open({ action: 'undelete', claim, volume })} />
     ) : (
       <code>nestor volume adopt {volume}</code>
     );

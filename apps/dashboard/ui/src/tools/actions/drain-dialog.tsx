@@ -1,11 +1,12 @@
 import { useEffect, useMemo, useRef, useState } from 'react';
-import { Button, Dialog, Notice, Spinner } from '../../components';
+import { Button, Check, Dialog, Notice, Spinner } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
 import { useCluster, useFeed } from '../../kubernetes-react';
 import { RequestError } from '../common/request-error';
 import { type ActionDialogContext } from './context';
 import { evictPods, type PodProgress } from './drain';
 import { type DisruptionBudget, type DrainOptions, planDrain, type PlannedPod, type Pod } from './drain-plan';
+import { DrainVolumes } from './drain-volumes';
 
 const messages = defineMessages({
   en: {
@@ -39,7 +40,8 @@ const messages = defineMessages({
     failed: 'failed',
     progress: (gone: number, total: number) => `${gone} of ${total} pods have gone`,
     finished: 'The node is drained. It stays cordoned until you uncordon it.',
-    incomplete: 'Some pods could not be evicted. The node stays cordoned.',
+    incomplete: 'Some pods could not be evicted. The node stays cordoned. Repeat the drain.',
+    disconnected: 'The connection is lost, and the drain has not finished. Open the dashboard again and repeat it.',
     stopped: (name: string) => `Stopped draining ${name}. It stays cordoned.`,
     empty: 'No pods run on this node.',
   },
@@ -73,7 +75,8 @@ const messages = defineMessages({
     failed: '失败',
     progress: (gone, total) => `${total} 个 Pod 中有 ${gone} 个已离开`,
     finished: '节点已排空。在解除封锁之前，它将保持封锁。',
-    incomplete: '部分 Pod 无法驱逐。节点保持封锁。',
+    incomplete: '部分 Pod 无法驱逐。节点保持封锁。请再次排空。',
+    disconnected: '连接已中断，排空尚未完成。请重新打开仪表板并再次排空。',
     stopped: (name) => `已停止排空 ${name}。节点保持封锁。`,
     empty: '此节点上没有运行 Pod。',
   },
@@ -118,6 +121,7 @@ export function DrainDialog({ object, requests, onDone, onClose }: ActionDialogC
     [pods?.items, budgets.items, options],
   );
   const isLoaded = pods?.phase === 'live' && budgets.phase !== 'loading';
+  const isCutOff = run?.isOver === false && pods?.phase === 'reconnecting';
   const isRefused = plan.some(({ outcome }) => outcome === 'refused');
 
   const drain = async (): Promise<void> => {
@@ -149,14 +153,7 @@ export function DrainDialog({ object, requests, onDone, onClose }: ActionDialogC
     onClose();
   };
   const check = (option: keyof DrainOptions) => (
-    <label className="check">
-      <input
-        type="checkbox"
-        checked={options[option]}
-        onChange={(event) => setOptions({ ...options, [option]: event.target.checked })}
-      />
-      <span>{t[option]}</span>
-    </label>
+    <Check label={t[option]} isChecked={options[option]} onChange={(is) => setOptions({ ...options, [option]: is })} />
   );
   const actions = run ? (
     <Button kind={run.isOver ? 'primary' : 'plain'} onClick={close}>
@@ -175,6 +172,8 @@ export function DrainDialog({ object, requests, onDone, onClose }: ActionDialogC
       <div className="stack">
         {error && <RequestError error={error} />}
         {pods?.error && <RequestError error={pods.error} />}
+        {isCutOff && <Notice kind="error" title={t.disconnected} isAlert />}
+        <DrainVolumes node={name} />
         {run ? (
           <Progress run={run} t={t} />
         ) : (

@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useRef, useState, useSyncExternalStore } from 'react';
-import { Button, Notice, Select, Spinner } from '../../components';
+import { Button, Check, Notice, Select, Spinner } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
 import { type KubernetesObject, type ResourceType } from '../../kubernetes';
 import { useCluster, useFeed } from '../../kubernetes-react';
@@ -207,20 +207,5 @@ export function LogViewer({ type, object }: LogViewerProps) {
       </div>
       <p className="muted small">{t.status(shown.length.toLocaleString(), items.length, Math.min(count, 50))}</p>
     </div>
-  );
-}
-
-interface CheckProps {
-  label: string;
-  isChecked: boolean;
-  onChange: (isChecked: boolean) => void;
-}
-
-function Check({ label, isChecked, onChange }: CheckProps) {
-  return (
-    <label className="check">
-      <input type="checkbox" checked={isChecked} onChange={(event) => onChange(event.target.checked)} />
-      {label}
-    </label>
   );
 }

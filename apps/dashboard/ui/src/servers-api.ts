@@ -1,7 +1,7 @@
 import type { BackupGaps, BackupList, ServerList, VolumeList } from '#servers-api';
-import { type AccessRequest, ApiError } from '../kubernetes';
-import { useCluster } from '../kubernetes-react';
-import { type Polled, usePolled } from '../use-polled';
+import { type AccessRequest, ApiError } from './kubernetes';
+import { useCluster } from './kubernetes-react';
+import { type Polled, usePolled } from './use-polled';
 
 interface Lists {
   servers: ServerList;
