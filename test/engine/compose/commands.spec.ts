@@ -71,6 +71,28 @@ describe('nestor compose on simulated nodes', () => {
     expect(Object.keys(await podsIn('failing')).sort()).toEqual(['db', 'migrate']);
   });
 
+  it('says what an interrupted up leaves, and ends by the signal', async () => {
+    writeFileSync(
+      join(directory, 'compose.yaml'),
+      project.replace('echo migrated', 'sleep 600').replaceAll("'808", "'608"),
+    );
+    const up = cli.nestor(
+      'compose',
+      '-p',
+      'halted',
+      '--project-directory',
+      directory,
+      'up',
+      '--kubeconfig',
+      kubeconfig,
+    );
+    up.child.stdout?.once('data', () => up.child.kill('SIGINT'));
+    await expect(up).rejects.toMatchObject({
+      signal: 'SIGINT',
+      stderr: expect.stringContaining('no release has them'),
+    });
+  });
+
   it('stops, starts and removes single services', async () => {
     const file = `services: { a: { image: a, restart: always, volumes: [/cache] }, b: { image: b, depends_on: [a] } }`;
     const run = (command: string, ...args: string[]) => compose('single', file, command, ...args);

@@ -22,8 +22,9 @@ it('gives kubectl only the cluster, and leaves a command that is only mentioned'
 });
 
 it("advises the context's namespace only if it differs and the user has named none", () => {
-  expect(adviseOnRole(plain, 'shop', 'store')).toMatch(/add --namespace shop$/);
-  expect(adviseOnRole(plain, undefined, 'store')).toMatch(/add --namespace$/);
-  expect(adviseOnRole(plain, 'shop', 'shop')).toMatch(/role edit in shop$/);
-  expect(adviseOnRole({ ...plain, namespace: 'blog' }, 'shop', 'blog')).toMatch(/role edit in blog$/);
+  const refusal = 'cannot list resource "secrets" in the namespace "store"';
+  expect(adviseOnRole(refusal, plain, 'shop')).toMatch(/add --namespace shop$/);
+  expect(adviseOnRole(refusal, plain)).toMatch(/add --namespace NAME$/);
+  expect(adviseOnRole(refusal, plain, 'store')).toMatch(/role edit$/);
+  expect(adviseOnRole(refusal, { ...plain, namespace: 'store' }, 'shop')).toMatch(/role edit$/);
 });

@@ -7,31 +7,31 @@ const advisedCommand = /\bnestor compose (?!run [^-]|watch)[a-z][a-z-]*/g;
 
 /** Adds the flags that select the project and the cluster to the commands in a message, so that they work as printed. */
 export function completeAdvice(message: string, options: ClusterOptions): string {
-  const cluster = formatFlags({ kubeconfig: options.kubeconfig, context: options.context });
-  const project = formatFlags({
-    file: options.file,
-    'project-name': options.projectName,
-    'project-directory': options.projectDirectory,
-    'env-file': options.envFile,
-    profile: options.profile,
-    namespace: options.namespace,
-    'data-dir': cluster || options.dataDir === defaultDataDirectory(process.env) ? undefined : options.dataDir,
-  });
+  const cluster = formatFlags(options, ['kubeconfig', 'context']);
+  const project = formatFlags(options, ['file', 'projectName', 'projectDirectory', 'envFile', 'profile', 'namespace']);
+  const directory = options.dataDir === defaultDataDirectory(process.env) ? '' : formatFlags(options, ['dataDir']);
   return message
-    .replaceAll(advisedCommand, (command) => command + project + cluster)
+    .replaceAll(advisedCommand, (command) => command + project + (cluster || directory))
     .replaceAll(/\bkubectl(?= -n )/g, (command) => command + cluster);
 }
 
-/** What to do when RBAC has refused a request. Unlike kubectl, a project does not take the namespace of the context. */
-export function adviseOnRole(options: ClusterOptions, ofContext: string | undefined, ofProject?: string): string {
-  const role = `reading needs the role view, and changes need the role edit${ofProject ? ` in ${ofProject}` : ''}`;
-  if (options.namespace !== undefined || (ofContext !== undefined && ofContext === ofProject)) return role;
-  if (ofContext === undefined) return `${role}; if your role is limited to one namespace, add --namespace`;
-  return `${role}; to use the namespace of your context, add --namespace ${ofContext}`;
+/** Prints `advice` if a signal ends the command. */
+export function adviseOnInterruption(advice: string, options: ClusterOptions): void {
+  const report = (signal: NodeJS.Signals): void => {
+    console.error(`\nInterrupted. ${completeAdvice(advice, options)}`);
+    if (process.listenerCount(signal) === 0) process.kill(process.pid, signal);
+  };
+  process.once('SIGINT', report).once('SIGTERM', report);
 }
 
-function formatFlags(flags: Record<string, string | readonly string[] | undefined>): string {
-  return Object.entries(flags)
-    .flatMap(([flag, values = []]) => [values].flat().map((value) => ` --${flag} ${shellWord(value)}`))
-    .join('');
+/** What to do when RBAC has refused a request. Unlike kubectl, a project does not take the namespace of the context. */
+export function adviseOnRole(refusal: string, options: ClusterOptions, ofContext?: string): string {
+  const text = `${refusal}; reading needs the role view there, and changes need the role edit`;
+  if (options.namespace !== undefined || refusal.includes(`namespace "${ofContext}"`)) return text;
+  return `${text}; if your role is limited to one namespace, add --namespace ${ofContext ?? 'NAME'}`;
+}
+
+function formatFlags(options: ClusterOptions, keys: readonly (keyof ClusterOptions)[]): string {
+  const flag = (key: string): string => key.replace(/[A-Z]/, '-$&').toLowerCase();
+  return keys.flatMap((key) => [options[key] ?? []].flat().map((one) => ` --${flag(key)} ${shellWord(one)}`)).join('');
 }

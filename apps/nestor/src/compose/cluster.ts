@@ -25,11 +25,7 @@ import { adviseOnRole, completeAdvice } from './advice';
 import { type ClusterOptions, namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
 
 /** Calls `use` with the cluster that the options select. Errors of the API become messages for the user. */
-export async function withCluster<T>(
-  options: ClusterOptions,
-  use: (cluster: Cluster) => Promise<T>,
-  namespace?: string,
-): Promise<T> {
+export async function withCluster<T>(options: ClusterOptions, use: (cluster: Cluster) => Promise<T>): Promise<T> {
   const { access, directory } = await selectCluster(options).catch((error: unknown) => {
     throw error instanceof KubeconfigError ? new UserError(error.message) : error;
   });
@@ -49,7 +45,7 @@ export async function withCluster<T>(
     if (directory !== undefined && hasReason(error, 'ServiceUnavailable'))
       throw new UserError(`the cluster at ${access.server} does not respond; see ${commandFor(directory, 'status')}`);
     if (hasReason(error, 'Forbidden') && /cannot \w+ resource/.test(errorMessage(error)))
-      throw new UserError(`${errorMessage(error)}; ${adviseOnRole(options, access.namespace, namespace)}`);
+      throw new UserError(adviseOnRole(errorMessage(error), options, access.namespace));
     if (error instanceof UserError) error.message = completeAdvice(error.message, options);
     throw error instanceof ApiError ? new UserError(error.message, { cause: error }) : error;
   } finally {
@@ -63,12 +59,10 @@ export function withSession<T>(
   { name, files }: FoundProject,
   use: (session: Session) => Promise<T>,
 ): Promise<T> {
-  const namespace = namespaceOf(name, options);
-  const open = (cluster: Cluster): Promise<T> => {
-    const objects = new ProjectObjects(cluster.client, systemClock, name, namespace, files);
+  return withCluster(options, (cluster) => {
+    const objects = new ProjectObjects(cluster.client, systemClock, name, namespaceOf(name, options), files);
     return use({ cluster, objects, source, reporter: reporterFor(source.warn, options) });
-  };
-  return withCluster(options, open, namespace);
+  });
 }
 
 /** For commands that need only the project's name. */
@@ -77,14 +71,10 @@ export function withRunningProject<T>(options: ClusterOptions, use: (session: Se
   return withProjectErrors(() => withSession(options, source, { name: projectNameOf(source) }, use));
 }
 
-export function reporterFor(warn: Warn, options: ClusterOptions): Reporter {
-  return {
-    ...terminalReporter,
-    say: (text) => terminalReporter.say(completeAdvice(text, options)),
-    warn: (position, text) => warn(position, completeAdvice(text, options)),
-    stdout: process.stdout,
-    stderr: process.stderr,
-  };
+export function reporterFor(print: Warn, options: ClusterOptions): Reporter {
+  const say = (text: string): void => terminalReporter.say(completeAdvice(text, options));
+  const warn: Warn = (position, text) => print(position, completeAdvice(text, options));
+  return { ...terminalReporter, say, warn, stdout: process.stdout, stderr: process.stderr };
 }
 
 export function localCluster(directory: DataDirectory): LocalCluster {

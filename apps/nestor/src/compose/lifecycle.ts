@@ -1,6 +1,7 @@
 // The commands that act on the services as they are in the cluster.
 import { createInterface } from 'node:readline';
 import * as engine from '#compose/engine';
+import { adviseOnInterruption } from './advice';
 import { withRunningProject, withSession } from './cluster';
 import { exitWith } from './exec';
 import { type ClusterOptions, projectOptionsOf, withProjectErrors } from './options';
@@ -20,7 +21,10 @@ function command<Options>(act: (session: engine.Session, named: readonly string[
 export const down = command<engine.DownOptions>(engine.down);
 export const stop = command(engine.stop);
 export const start = command(engine.start);
-export const restart = command(engine.restart);
+export const restart = command<ClusterOptions & { deps: boolean }>((session, named, options) => {
+  adviseOnInterruption('Services may be stopped. Start them with: nestor compose start', options);
+  return engine.restart(session, named, options);
+});
 export const kill = command(engine.kill);
 export const rm = command<{ force?: boolean }>((session, named, options) =>
   engine.rm(session, named, { ...options, confirm: async () => options.force === true || isConfirmed() }),

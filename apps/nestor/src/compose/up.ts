@@ -4,7 +4,7 @@ import * as engine from '#compose/engine';
 import { errorMessage } from '#machinery';
 import { onStopSignal } from '#process';
 import { reserveStandardOutput } from '#terminal';
-import { completeAdvice } from './advice';
+import { adviseOnInterruption, completeAdvice } from './advice';
 import { withSession } from './cluster';
 import { exitWith, runAttached, type TerminalOptions, usesTerminal, withoutSeparator } from './exec';
 import { type ClusterOptions, asUserError, projectOptionsOf, withProjectErrors } from './options';
@@ -22,6 +22,8 @@ export function up(named: readonly string[], options: ClusterOptions & engine.Up
     await withSession(options, source, project, async (session) => {
       if (options.abortOnContainerExit === true)
         return exitWith(await engine.upUntilExit(session, project, { ...options, named, onStopSignal }));
+      if (session.cluster.local === undefined)
+        adviseOnInterruption('Updated services keep running, and no release has them until up finishes.', options);
       printSummary(await engine.up(session, project, { ...options, named }));
       if (options.detach !== true)
         console.log(completeAdvice('The services keep running. Follow them with: nestor compose logs -f', options));

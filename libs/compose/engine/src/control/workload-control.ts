@@ -7,7 +7,6 @@ import { deadlineGraceAnnotation, isPodTerminal, signalAnnotation } from '#pods'
 import { splitByService } from '../state/pod-members';
 import { type LivePod, podStateOf } from '../state/pod-state';
 import { type LiveObject, type ProjectObjects, shownName } from '../state/project-objects';
-import { imageIdsOf, pinImages } from '../state/revisions';
 import { type LiveWorkload, selectPods } from '../state/service-state';
 
 /** On a stopped workload: the replicas that a Deployment had. In the node selector of a stopped DaemonSet, it matches no node. */
@@ -131,21 +130,14 @@ async function endPods(
   }
 }
 
-/**
- * Starts the replicas that are stopped or have exited, with the settings that they had. Resolves with whether there were any.
- * @param keepsBuild false lets a Job with a built image run the latest upload
- */
-export async function startWorkload(
-  objects: ProjectObjects,
-  workload: LiveWorkload,
-  keepsBuild = true,
-): Promise<boolean> {
+/** Starts the replicas that are stopped or have exited, with the settings that they had. Resolves with whether there were any. */
+export async function startWorkload(objects: ProjectObjects, workload: LiveWorkload): Promise<boolean> {
   const pods = await listPods(objects, workload);
   if (workload.kind === 'Job') {
     const isFinished = ['Complete', 'Failed'].some((type) => isConditionTrue((workload as Job).status, type));
     const hasEnded = isStopped(workload) || isFinished || (pods.length > 0 && pods.every(hasExited));
     const running = pods.filter((pod) => !hasExited(pod));
-    if (hasEnded) await repeatJob(objects, workload, keepsBuild ? pods[0] : undefined);
+    if (hasEnded) await repeatJob(objects, workload);
     else if (running.length < Math.min(pods.length, (workload as Job).spec?.completions ?? 1))
       await repeatExitedReplicas(objects, workload);
     else return false;
@@ -167,12 +159,10 @@ export async function startWorkload(
   return true;
 }
 
-/** A Job runs only once, so a copy replaces it. If `up` has built its image, the copy keeps the version of `lastPod`. */
-async function repeatJob(objects: ProjectObjects, job: LiveWorkload, lastPod?: LivePod): Promise<void> {
-  const copy: Job = toStartedManifest(job);
-  if (imageIdsOf(job).length > 0) Object.assign(copy.spec?.template.metadata?.annotations ?? {}, pinImages(lastPod));
+/** A Job runs only once, so a copy replaces it. */
+async function repeatJob(objects: ProjectObjects, job: LiveWorkload): Promise<void> {
   await objects.remove([job]);
-  await objects.client.create(resources.jobs, copy);
+  await objects.client.create(resources.jobs, toStartedManifest(job));
 }
 
 /** The copy of the Job has the same selector, and so adopts the replicas that still run. */

@@ -1,6 +1,5 @@
 import { resources } from '#api';
 import { pinAnnotation, readPins } from '#images/pins';
-import { startWorkload } from '../control/workload-control';
 import { Shop } from '../engine.fixture';
 
 const id = `sha256:${'1'.repeat(64)}`;
@@ -43,15 +42,4 @@ it.each([
   );
   await shop.up(project(changed), flags);
   expect(jobVersions()).toEqual(versions);
-});
-
-it('repeats a built Job with the version of its last pod', async () => {
-  shop.api.edit(
-    resources.jobs,
-    'shop/migrate',
-    ({ metadata }) => void Object.assign(metadata!.annotations!, { 'compose.nestor.dev/image-id': id }),
-  );
-  shop.api.edit(resources.pods, 'shop/migrate-0', ({ metadata }) => void Object.assign(metadata!.annotations!, pin));
-  await startWorkload(shop.session().objects, { ...job(), kind: 'Job' });
-  expect(jobVersions()).toEqual([id]);
 });

@@ -67,7 +67,7 @@ export class Convergence {
       await objects.apply(workload, this.withNewPods(service, live));
       return 'started';
     }
-    const isStarted = await startWorkload(objects, live, keepsDeployedImages(this.request.flags));
+    const isStarted = await startWorkload(objects, live);
     await keepOldestPods(objects, live, (workload as Deployment).spec?.replicas ?? 1);
     // With the annotations that the pods have, a new number of replicas replaces none of them.
     const scaled = this.annotate(service, live.spec?.template.metadata?.annotations);
@@ -84,9 +84,8 @@ export class Convergence {
   private takesLatestUploads(): boolean {
     const { flags, services } = this.request;
     if (keepsDeployedImages(flags)) return false;
-    return (
-      flags.build !== false || services.some((one) => this.recreated.has(one.name) && isPinned(this.existingOf(one)))
-    );
+    const pinned = services.filter((one) => isPinned(this.existingOf(one)));
+    return flags.build !== false || pinned.some(({ name }) => this.recreated.has(name));
   }
 
   private withNewPods(service: ServicePlan, live: LiveWorkload | undefined): ServicePlan['workload'] {

@@ -1,9 +1,10 @@
 import { resources } from '#api';
+import { digestOf, type Manifest } from '#compose';
 import { readPins, shortId, taggedName } from '#images/pins';
-import { errorMessage, formatTime, ignoring, parseQuantity, quantityToNumber } from '#machinery';
+import { errorMessage, formatTime, ignoring, parseQuantity, quantityToNumber, UserError } from '#machinery';
 import { servicesIn } from '../control/removal';
 import { type Snapshot, takeSnapshot } from '../control/snapshot';
-import { isWorkload, type ProjectObjects, serviceOf } from '../state/project-objects';
+import { isWorkload, type ProjectObjects, serviceOf, writtenDigest } from '../state/project-objects';
 import { createRelease, deleteReleases, listReleases, type Release, type ReleaseContent } from '../state/releases';
 import { type LiveWorkload, serviceStateOf } from '../state/service-state';
 import { type Session } from '../state/session';
@@ -35,11 +36,9 @@ export async function withRelease<T>(session: Session, recording: Recording, cha
     const release = { ...facts, number, time: formatTime(objects.clock.now()), images, digest };
     await createRelease(objects, release, { manifests, dependencies: recording.dependencies });
     reporter.say(`Release ${number} ${facts.command ? facts.status : 'is what ran before'}`);
-    if (
-      facts.command.startsWith('up') &&
-      facts.status === 'failed' &&
-      earlier.some(({ status }) => status === 'deployed')
-    )
+    if (facts.status === 'failed' && facts.command.startsWith('rollback'))
+      reporter.say(`If a Job has failed, skip it with: nestor compose ${facts.command} --no-jobs`);
+    else if (facts.status === 'failed' && earlier.some(({ status }) => status === 'deployed'))
       reporter.say('Return to the last deployed release with: nestor compose rollback');
     await pruneReleases(objects, [...earlier, release]);
   };
@@ -61,6 +60,15 @@ export async function withRelease<T>(session: Session, recording: Recording, cha
   );
   if (result.status === 'rejected') throw result.reason;
   return result.value;
+}
+
+/** Rejects if another command has overwritten a workload, whose health then says nothing about this release. */
+export async function requireOwnWrites(objects: ProjectObjects, own: readonly Manifest[]): Promise<void> {
+  for (const workload of own) {
+    const live = await objects.find(workload.kind, workload.metadata.name);
+    if (live && writtenDigest(live) !== (writtenDigest(workload) ?? digestOf(workload)))
+      throw new UserError(`another command has changed ${serviceOf(live)} meanwhile; see nestor compose releases`);
+  }
 }
 
 /** `shop (3f2a9c1b7d10), nginx:1.27`, with the versions of uploaded images. */

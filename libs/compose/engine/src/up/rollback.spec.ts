@@ -1,6 +1,7 @@
 import { resources } from '#api';
 import { forbidden } from '#machinery';
 import { restart } from '../control/lifecycle';
+import { ServiceStarter } from '../control/start-services';
 import { Shop } from '../engine.fixture';
 import { createRelease, deleteReleases, listReleases, readRelease } from '../state/releases';
 import { rollback, type RollbackOptions } from './rollback';
@@ -84,6 +85,32 @@ it('returns to the newest release after an up that was interrupted', async () =>
   await deleteReleases(shop.session().objects, (await releases()).slice(2));
   await back();
   expect(container('web').image).toBe('web:2');
+});
+
+it('repeats a failed rollback instead of returning to the release that it was leaving', async () => {
+  for (const number of [1, 2]) await shop.up(version(number));
+  const session = shop.session();
+  jest.spyOn(session.objects, 'remove').mockResolvedValueOnce().mockRejectedValueOnce(new Error('refused'));
+  await expect(rollback(session, { waitTimeout: 60 })).rejects.toThrow('refused');
+  expect(shop.lines.at(-1)).toContain('nestor compose rollback 1 --no-jobs');
+  await back({ jobs: false });
+  expect((await history()).slice(2)).toEqual(['3 failed rollback 1', '4 deployed rollback 1']);
+});
+
+it.each([
+  ['up', () => shop.up(version(3))],
+  ['rollback', () => back()],
+])('fails %s if another command overwrites a service meanwhile', async (_, command) => {
+  for (const number of [1, 2]) await shop.up(version(number));
+  const other = shop.api.get(resources.deployments, 'shop/web')!;
+  const starting = jest.spyOn(ServiceStarter.prototype, 'run').mockImplementationOnce(async function (
+    this: ServiceStarter,
+  ) {
+    starting.mockRestore();
+    await this.run();
+    shop.api.add(other);
+  });
+  await expect(command()).rejects.toThrow('another command has changed web meanwhile');
 });
 
 it('returns to what ran before the first recorded up', async () => {

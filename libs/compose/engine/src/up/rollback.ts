@@ -18,10 +18,10 @@ import { type LiveWorkload } from '../state/service-state';
 import { type Session } from '../state/session';
 import { describeLimits } from '../state/target';
 import { checkAdmission } from './admission';
-import { formatImages, withRelease } from './record-release';
+import { formatImages, requireOwnWrites, withRelease } from './record-release';
 
 export interface RollbackOptions {
-  /** Default: the last deployed release before what runs now. */
+  /** Default: the last deployed release before what runs now, or the target of a rollback that has just failed. */
   readonly release?: number;
   readonly dryRun?: boolean;
   /** False: Jobs stay as they are. */
@@ -34,14 +34,14 @@ export interface RollbackOptions {
 export async function rollback(session: Session, options: RollbackOptions): Promise<void> {
   const { objects, reporter } = session;
   const [releases, now] = await Promise.all([listReleases(objects), takeSnapshot(objects)]);
-  const earlier = releases.at(-1)?.digest === now.digest ? releases.slice(0, -1) : releases;
-  const release =
-    options.release === undefined
-      ? earlier.findLast(({ status }) => status === 'deployed')
-      : releases.find(({ number }) => number === options.release);
+  const last = releases.at(-1);
+  const earlier = last?.digest === now.digest ? releases.slice(0, -1) : releases;
+  const unfinished = last?.status === 'failed' && Number(/^rollback (\d+)$/.exec(last.command)?.[1]);
+  const wanted = options.release ?? (unfinished || earlier.findLast(({ status }) => status === 'deployed')?.number);
+  const release = releases.find(({ number }) => number === wanted);
   if (release === undefined)
     throw new UserError(
-      `${objects.project} has no release ${options.release ?? 'to return to'} in the namespace ${objects.namespace}; see nestor compose releases`,
+      `${objects.project} has no release ${wanted ?? 'to return to'} in the namespace ${objects.namespace}; see nestor compose releases`,
     );
   const { manifests, dependencies } = await readRelease(objects, release);
   const isMeant = ({ kind }: Manifest): boolean => options.jobs !== false || kind !== 'Job';
@@ -141,6 +141,7 @@ class RollbackPlan {
         start: () => this.start(workload),
       }));
     await new ServiceStarter(startable, objects, observer, { warn: reporter.warn, goal: 'healthy' }).run();
+    await requireOwnWrites(objects, this.services);
     for (const route of routes) await objects.write(route);
     const rest = this.gone.filter((one) => !this.goneFirst.includes(one));
     await remove(rest.filter(({ kind }) => kind === 'Ingress'));

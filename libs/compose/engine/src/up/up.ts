@@ -31,7 +31,7 @@ import { reportKeptVolumes, VolumeCopier } from './copy-volumes';
 import { findImageVolumes, type ImageVolumes } from './image-volumes';
 import { Planner } from './planner';
 import { saltOf } from './private-values';
-import { withRelease } from './record-release';
+import { requireOwnWrites, withRelease } from './record-release';
 import { isRecreated, keepsDeployedImages, type UpRequest, withFlags } from './up-flags';
 
 const ADDRESS_WAIT = { timeoutMs: 5000, intervalMs: 200 };
@@ -54,6 +54,8 @@ export function up(session: Session, project: Project, request: UpRequest): Prom
 
 async function converge(session: Session, project: Project, request: UpRequest): Promise<UpSummary> {
   const { plan, observer, removeUnused } = await startProject(session, project, request);
+  const workloads = plan.services.map(({ workload }) => workload);
+  if (session.cluster.local === undefined) await requireOwnWrites(session.objects, workloads);
   await removeUnused();
   await checkLoadBalancers(session, plan, observer);
   const replicas = await listReplicas(session);
