@@ -14,17 +14,22 @@ import {
   systemClock,
   UserError,
 } from '#machinery';
+import { type UnclaimedData } from '#servers-api';
 import {
+  chooseYielding,
   findVolumeProblems,
   newPersistentVolume,
   newReplicatedVolume,
   replicated,
+  type ReplicatedVolume,
   replicatedVolumes,
   reservedBytes,
   storageBytes,
 } from '#volumes/replicated';
 import { checkPoolRoom, type ClusterVolume } from '../backup/cluster-volumes';
-import { listReplicatedVolumes } from '../volume-objects/list-objects';
+import { readClaimFacts } from '../unclaimed/read-claim-facts';
+import { findUnclaimedData } from '../unclaimed/unclaimed-data';
+import { listPools, listReplicatedVolumes } from '../volume-objects/list-objects';
 import { type BackupContents, type SavedVolume } from './backup-contents';
 import { type Machine, type RestoreMachines } from './machines';
 import { type ClaimName, type Part, type Step } from './plan';
@@ -47,7 +52,8 @@ export type ClaimStep = Step & { readonly transfer?: Transfer };
 /** Restores the data of claims. It never changes files that exist: a claim that is replaced gets a new volume, and its old one is retained. */
 export class ClaimRestorer {
   /** What the planned volumes need in each pool. */
-  private readonly reserved = new Map<Machine, number>();
+  private readonly reserved = new Map<string, number>();
+  private unclaimed: readonly UnclaimedData[] | undefined;
 
   constructor(
     private readonly client: ObjectClient,
@@ -103,31 +109,47 @@ export class ClaimRestorer {
     const stranded = step.action === 'replace' ? await checkUnused(this.client, claimName(step), into) : [];
     const home = toNode ?? into?.node ?? volume.node;
     const original = this.originalOf(volume);
-    const machine = isReplicated(original)
+    const { machine, yielding } = isReplicated(original)
       ? await this.reservePool([home, ...(toNode === undefined ? this.machines.listServers() : [])], original)
-      : await this.machines.find(home);
+      : { machine: await this.machines.find(home), yielding: [] };
     const planned = withData({ volume, machine });
     const pods = stranded.map(
       ({ metadata, spec }) => `; deletes the pod ${metadata?.name} on ${spec?.nodeName}, which cannot run`,
     );
-    return { ...planned, note: `${planned.note}${pods.join('')}` };
+    const losses = yielding.map(
+      ({ spec }) => `; needs the room of the deleted claim ${spec.claim}, and deletes its data for good`,
+    );
+    this.unclaimed ??= findUnclaimedData(await readClaimFacts(this.client));
+    const later = this.unclaimed.find((data) => data.volume === savedName && data.state === 'deleted');
+    const advice = later
+      ? `; later data is retained, which nestor volume undelete ${later.claim} brings back instead`
+      : '';
+    return { ...planned, note: [planned.note, ...pods, ...losses, advice].join('') };
   }
 
   /**
    * A replicated volume can start on any server.
-   * @returns the first that responds and has room
+   * @returns the first that responds and has room, if possible without the room of deleted claims
    * @throws the first one's UserError
    */
-  private async reservePool(names: readonly string[], { spec }: PersistentVolume): Promise<Machine> {
+  private async reservePool(
+    names: readonly string[],
+    { spec }: PersistentVolume,
+  ): Promise<{ machine: Machine; yielding: readonly ReplicatedVolume[] }> {
+    const [pools, volumes] = await Promise.all([listPools(this.client), listReplicatedVolumes(this.client, true)]);
+    const bytes = reservedBytes({ bytes: storageBytes(spec?.capacity?.storage) });
+    const candidates = [...new Set(names)].map((name) => {
+      const needed = (this.reserved.get(name) ?? 0) + bytes;
+      const pool = pools.find(({ metadata }) => metadata?.name === name);
+      return { name, needed, yielding: (pool && chooseYielding(pool, needed, volumes)) ?? [] };
+    });
     const failures: UserError[] = [];
-    for (const name of new Set(names)) {
+    for (const { name, needed, yielding } of candidates.sort((a, b) => a.yielding.length - b.yielding.length)) {
       try {
         const machine = await this.machines.find(name);
-        const needed =
-          (this.reserved.get(machine) ?? 0) + reservedBytes({ bytes: storageBytes(spec?.capacity?.storage) });
         await checkPoolRoom(this.client, name, needed);
-        this.reserved.set(machine, needed);
-        return machine;
+        this.reserved.set(name, needed);
+        return { machine, yielding };
       } catch (error) {
         if (!(error instanceof UserError)) throw error;
         failures.push(error);

@@ -1,5 +1,5 @@
 import { type BackupList, type Machine, type ServerList, type UnclaimedData, type Volume } from '#servers-api';
-import { freeBytesIn, storageBytes, summarizeVolumes } from '#volumes/replicated';
+import { freeBytesIn, storageBytes, summarizeVolumes, type VolumeSummary } from '#volumes/replicated';
 import { type DisksReport } from '../disks/disks.controller';
 import { type Observations } from '../health/observations';
 import { listSnapshots } from '../lifecycle/claim-snapshots';
@@ -57,14 +57,13 @@ export function describeVolumes(facts: ClaimFacts, reports: DiskReports, now: nu
   const volumes = facts.claims.flatMap((claim): Volume[] => {
     const { name, volume = '', size, diskUsage } = claim;
     const object = replicated.get(volume);
-    const expansion = `its expansion to ${size} waits for room in the pools; enlarge them, or ask for less`;
     if (object !== undefined)
       return summarizeVolumes([object], isReady, now).map((summary) => ({
         ...summary,
         kind: 'replicated',
         isPrimaryReady: isReady(summary.primary),
         snapshots: listSnapshots(object),
-        problem: summary.problem ?? (storageBytes(size) > summary.bytes ? expansion : undefined),
+        problem: summary.problem ?? findSizeProblem(summary, size),
         hasLoss: (object.spec.losses ?? []).length > 0,
       }));
     const primary = nodes.find((node) => Object.hasOwn(facts.localRecords[node]!, volume));
@@ -75,6 +74,12 @@ export function describeVolumes(facts: ClaimFacts, reports: DiskReports, now: nu
     return [{ claim: name, volume, kind: 'local', ...usage, ...copies, problem }];
   });
   return volumes.sort((a, b) => a.claim.localeCompare(b.claim));
+}
+
+function findSizeProblem({ bytes, usedBytes = 0 }: VolumeSummary, request?: string): string | undefined {
+  if (storageBytes(request) > bytes)
+    return `its expansion to ${request} waits for room in the pools; enlarge them, or ask for less`;
+  return usedBytes > 0.9 * bytes ? 'it is over 90 % full; expand it before writes fail' : undefined;
 }
 
 /** Whether the members of a namespace may see data without a claim, and bring it back. */
