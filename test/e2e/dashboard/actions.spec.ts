@@ -139,6 +139,15 @@ describeWith(['postgres', 'chromium'], 'actions of the dashboard', () => {
     await dialog.getByRole('button', { name: 'Roll back' }).click();
     await dialog.getByText('Done', { exact: true }).waitFor();
     expect(await readImages()).toBe('shop:2 shop:1');
+
+    await member.keyboard.press('Escape');
+    await member.getByRole('button', { name: 'Restart' }).click();
+    await dialog.getByText('migrate runs again').waitFor();
+    await dialog.getByLabel('Services').selectOption('web');
+    await dialog.getByRole('button', { name: 'Show plan' }).click();
+    await dialog.getByRole('button', { name: 'Restart' }).waitFor();
+    expect(await dialog.getByRole('log').textContent()).toMatch(/^web restarts.*\nVolumes/);
+    expect(await post(member, 'restart', { service: 'wob' })).toMatch(/"error":.*wob/);
     await Promise.all([member, viewer, stranger].map((user) => user.context().close()));
     await cluster.nestor('compose', '-p', 'shop', 'down');
   }, 180_000);

@@ -46,7 +46,7 @@ const volumes: VolumeList = {
     volume: `pvc-${index}`,
     kind: 'replicated',
     bytes: GIB,
-    usedBytes: GIB / 4,
+    usedBytes: GIB * (index === 7 ? 0.95 : 0.25),
     primary: 'host1',
     isPrimaryReady: index !== 1,
     standbys: [{ node: index === 2 ? 'host3' : 'host2', ageSeconds: index === 0 ? null : 5 }],
@@ -88,13 +88,13 @@ describeWith(['postgres', 'chromium'], 'the states of servers in the dashboard',
     await page.getByText(/host2 is full in 3d.*not measured: host3/).waitFor();
     await eventually(async () => expect(await verdicts('progress')).toEqual(['9d ago']));
     await page.getByText('shop1/data has a problem').waitFor();
-    expect(await verdicts('danger')).toEqual(['2', '60 %', '3 / 100']);
+    expect(await verdicts('danger')).toEqual(['2', '60 %', '95 %', '3 / 100']);
     await page.getByText('alerts: off').waitFor();
     expect(await page.evaluate('document.documentElement.scrollHeight')).toBe(800);
     expect(await verdicts('success')).toEqual(['in 40d']);
     expect(await violations(page)).toEqual([]);
     await serve({ '\\w+': { kind: 'Status', message: 'no server responds' } }, 503);
-    await eventually(async () => expect(await verdicts('neutral')).toEqual(Array(5).fill('Unknown')), 30_000);
+    await eventually(async () => expect(await verdicts('neutral')).toEqual(Array(6).fill('Unknown')), 30_000);
   });
 
   it('leads from a failed backup to the backups, which show it and the next one', async () => {
@@ -158,6 +158,20 @@ describeWith(['postgres', 'chromium'], 'the states of servers in the dashboard',
     await dialog.getByRole('button', { name: 'Take a backup' }).click();
     await dialog.getByText('shop0/data: host3 does not respond').waitFor();
     expect(await dialog.locator('.success').count()).toBe(0);
+  });
+
+  it('offers to restore the rest of a backup that lacks a volume', async () => {
+    await serve({ backups });
+    const body = '{"error":"not everything can be restored","isPartial":true}\n';
+    await page.route('**/backups/*/restore', (route) => route.fulfill({ body }));
+    await lab.navigate(page, '/backups');
+    await button('Restore').click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByLabel('Namespace or claim').fill('shop0');
+    await button('Show plan').click();
+    await dialog.locator('.warning').getByText('not everything').waitFor();
+    await dialog.getByRole('button', { name: 'Restore' }).click();
+    expect(await dialog.getByRole('alert').textContent()).toContain('not everything');
   });
 
   it('drains and uncordons a server', async () => {

@@ -45,7 +45,7 @@ export class ComposeController {
     @Res() reply: FastifyReply,
   ): Promise<void> {
     const { clock, logger } = this.dependencies;
-    const options = parseOptions(target, body);
+    const { services, ...options } = parseOptions(target, body);
     const engine = await import('#compose/engine');
     const access = await this.findAccess(request);
     const client = createKubeconfigClient(access, { userAgent: 'nestor-dashboard' });
@@ -63,7 +63,7 @@ export class ComposeController {
     keepAlive.start();
     try {
       if (target.action === 'rollback') await engine.rollback(session, { ...options, waitTimeout: 600 });
-      else await engine.restart(session, [], { ...options, deps: true });
+      else await engine.restart(session, services, { ...options, deps: true });
       send({ done: true });
     } catch (err) {
       if (!(err instanceof UserError || err instanceof ApiError)) logger.error({ err, ...target }, 'internal error');
@@ -89,11 +89,13 @@ function parseOptions({ namespace, project, action }: Target, body: unknown) {
   if ([namespace, project].some((name) => name === '' || isValidLabelValue(name).length > 0))
     throw badRequest('the name of the namespace or project is invalid');
   if (!isObject(body)) throw badRequest('the body must be an object');
-  const { dryRun = false, jobs = true, release, ...unknown } = body;
-  const suitsAction = action === 'rollback' ? Number.isInteger(release) : release === undefined && !('jobs' in body);
-  if (typeof dryRun !== 'boolean' || typeof jobs !== 'boolean' || !suitsAction || Object.keys(unknown).length > 0)
-    throw badRequest('the body takes the boolean dryRun; a rollback also the boolean jobs, and needs a release number');
-  return { dryRun, jobs, release: release as number | undefined };
+  const { dryRun = false, jobs = true, release, service = '' } = body;
+  const fields = action === 'rollback' ? ['dryRun', 'release', 'jobs'] : ['dryRun', 'service'];
+  if (Object.keys(body).some((key) => !fields.includes(key))) throw badRequest(`the fields are ${fields.join(', ')}`);
+  if (typeof dryRun !== 'boolean' || typeof jobs !== 'boolean' || typeof service !== 'string')
+    throw badRequest('dryRun and jobs must be booleans, and service must be a string');
+  if (action === 'rollback' && !Number.isInteger(release)) throw badRequest('a rollback needs the number release');
+  return { dryRun, jobs, services: service ? [service] : [], release: release as number | undefined };
 }
 
 /** Neither action builds images or copies the output of containers. */

@@ -1,4 +1,5 @@
 import { type ComponentProps, type ReactNode, useId } from 'react';
+import { Select } from './select';
 
 interface FieldProps {
   label: ReactNode;
@@ -26,7 +27,7 @@ export function Field({ label, hint, error, children }: FieldProps) {
 }
 
 type TextFieldProps = Omit<ComponentProps<'input'>, 'onChange'> &
-  Omit<FieldProps, 'children'> & { onChange: (value: string) => void };
+  Omit<FieldProps, 'children'> & { onChange?: (value: string) => void };
 
 export function TextField({ label, hint, error, onChange, ...input }: TextFieldProps) {
   return (
@@ -37,7 +38,7 @@ export function TextField({ label, hint, error, onChange, ...input }: TextFieldP
           autoComplete="off"
           {...attributes}
           {...input}
-          onChange={(event) => onChange(event.target.value)}
+          onChange={(event) => onChange?.(event.target.value)}
         />
       )}
     </Field>
@@ -57,4 +58,8 @@ export function Check({ label, isChecked, onChange }: CheckProps) {
       {label}
     </label>
   );
+}
+
+export function SelectField({ label, ...select }: ComponentProps<typeof Select> & { label: string }) {
+  return <Field label={label}>{(attributes) => <Select {...attributes} {...select} />}</Field>;
 }

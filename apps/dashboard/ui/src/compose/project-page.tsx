@@ -1,7 +1,7 @@
 import { useState } from 'react';
 import type * as api from '#api';
 import { findType } from '../cluster';
-import { Age, Check, Notice, Section, Spinner, Status } from '../components';
+import { Age, Check, Notice, Section, SelectField, Spinner, Status } from '../components';
 import { useDashboardApi } from '../dashboard-api';
 import { defineMessages, useMessages } from '../i18n';
 import { useCluster, useFeed } from '../kubernetes-react';
@@ -20,6 +20,7 @@ const messages = defineMessages({
     loading: 'Loading',
     gone: 'This project has no services',
     services: 'Services',
+    all: 'All',
     domains: 'Domains',
     logs: 'Logs',
     releases: 'Releases',
@@ -43,6 +44,7 @@ const messages = defineMessages({
     loading: '正在加载',
     gone: '此项目没有服务',
     services: '服务',
+    all: '全部',
     domains: '域名',
     logs: '日志',
     releases: '发布',
@@ -70,7 +72,12 @@ export function ProjectPage({ namespace, name }: ProjectAddress) {
   usePageTitle(`${name} · Compose`);
   const client = useDashboardApi();
   const { discovery, feeds } = useCluster();
-  const [open, setOpen] = useState<{ action: 'restart' | 'rollback'; release?: number; jobs?: boolean }>();
+  const [open, setOpen] = useState<{
+    action: 'restart' | 'rollback';
+    release?: number;
+    jobs?: boolean;
+    service?: string;
+  }>();
   const select = (resource: string, label: string) => {
     const type = findType(discovery, resource);
     return type && feeds.objects(type, { namespace, labelSelector: `${label}=${name}` });
@@ -158,7 +165,7 @@ export function ProjectPage({ namespace, name }: ProjectAddress) {
           submit={t[open.action]}
           client={client}
           path={`${projectPath({ namespace, name })}/${open.action}`}
-          body={{ release: open.release, jobs: open.jobs }}
+          body={{ release: open.release, jobs: open.jobs, service: open.service || undefined }}
           hasPlan
           plansAtOnce
           confirmName={open.action === 'rollback' ? name : undefined}
@@ -166,6 +173,18 @@ export function ProjectPage({ namespace, name }: ProjectAddress) {
         >
           {open.jobs !== undefined && (
             <Check label={t.jobs} isChecked={open.jobs} onChange={(jobs) => setOpen({ ...open, jobs })} />
+          )}
+          {open.action === 'restart' && (
+            <SelectField
+              label={t.services}
+              onChange={(service) => setOpen({ ...open, service })}
+              value={open.service ?? ''}
+            >
+              <option value="">{t.all}</option>
+              {services?.map((one) => (
+                <option key={one.name}>{one.name}</option>
+              ))}
+            </SelectField>
           )}
         </OperationDialog>
       )}

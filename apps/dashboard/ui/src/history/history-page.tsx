@@ -1,4 +1,4 @@
-import { Field, Select, Tabs } from '../components';
+import { SelectField, Tabs, TextField } from '../components';
 import { useNamespace } from '../cluster';
 import { defineMessages, useMessages } from '../i18n';
 import { replaceQuery, useLocation } from '../router';
@@ -72,38 +72,24 @@ export function HistoryPage() {
         ))}
       </div>
       <div className="history-filter">
-        <Field label={t.period}>
-          {(attributes) => (
-            <Select
-              {...attributes}
-
-              value={since}
-              onChange={(value) => replaceQuery({ since: value })}
-            >
-              {periods.map((id) => (
-                <option key={id} value={id}>
-                  {t[id]}
-                </option>
-              ))}
-            </Select>
-          )}
-        </Field>
+        <SelectField label={t.period} value={since} onChange={(value) => replaceQuery({ since: value })}>
+          {periods.map((id) => (
+            <option key={id} value={id}>
+              {t[id]}
+            </option>
+          ))}
+        </SelectField>
         <QueryField label={t.kind} parameter="kind" value={kind} />
         <QueryField label={t.name} parameter="name" value={name} />
         {collection === 'changes' && (
-          <Field label={t.author}>
-            {(attributes) => (
-              <Select
-                {...attributes}
-
-                value={isByUsers ? 'users' : 'anyone'}
-                onChange={(value) => replaceQuery({ by: value })}
-              >
-                <option value="users">{t.users}</option>
-                <option value="anyone">{t.anyone}</option>
-              </Select>
-            )}
-          </Field>
+          <SelectField
+            label={t.author}
+            value={isByUsers ? 'users' : 'anyone'}
+            onChange={(value) => replaceQuery({ by: value })}
+          >
+            <option value="users">{t.users}</option>
+            <option value="anyone">{t.anyone}</option>
+          </SelectField>
         )}
       </div>
       <Tabs
@@ -121,17 +107,12 @@ export function HistoryPage() {
 /** Searches when the user has finished typing. */
 function QueryField({ label, parameter, value }: { label: string; parameter: string; value: string }) {
   return (
-    <Field label={label}>
-      {(attributes) => (
-        <input
-          {...attributes}
-          key={value}
-          className="input"
-          defaultValue={value}
-          onBlur={(event) => replaceQuery({ [parameter]: event.target.value.trim() })}
-          onKeyDown={(event) => event.key === 'Enter' && event.currentTarget.blur()}
-        />
-      )}
-    </Field>
+    <TextField
+      label={label}
+      key={value}
+      defaultValue={value}
+      onBlur={(event) => replaceQuery({ [parameter]: event.target.value.trim() })}
+      onKeyDown={(event) => event.key === 'Enter' && event.currentTarget.blur()}
+    />
   );
 }

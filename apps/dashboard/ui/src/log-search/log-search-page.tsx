@@ -1,5 +1,5 @@
 import { type FormEvent, lazy, Suspense, useState } from 'react';
-import { Button, Field, Notice, Spinner } from '../components';
+import { Button, Field, Notice, Spinner, TextField } from '../components';
 import { useNamespace } from '../cluster';
 import { defineMessages, useMessages } from '../i18n';
 import { useCluster } from '../kubernetes-react';
@@ -105,30 +105,16 @@ function LogSearch() {
   return (
     <>
       <form className="log-search" onSubmit={submit} key={`${query}/${workload}`}>
-        <Field label={t.query}>
-          {(attributes) => (
-            <input
-              {...attributes}
-              id="filter"
-              name="query"
-              type="search"
-              className="input"
-              placeholder={t.hint}
-              defaultValue={query}
-            />
-          )}
-        </Field>
-        <Field label={t.workload}>
-          {(attributes) => (
-            <input
-              {...attributes}
-              name="workload"
-              className="input"
-              placeholder={t.workloadHint}
-              defaultValue={workload}
-            />
-          )}
-        </Field>
+        <TextField
+          label={t.query}
+          id="filter"
+          name="query"
+          type="search"
+          autoComplete="on"
+          placeholder={t.hint}
+          defaultValue={query}
+        />
+        <TextField label={t.workload} name="workload" placeholder={t.workloadHint} defaultValue={workload} />
         <Field label={t.period}>
           {(attributes) => (
             <select {...attributes} name="since" className="input" defaultValue={since}>

@@ -17,7 +17,7 @@ export function useOperation(client: Pick<KubernetesClient, 'send'>, path: strin
   const reading = useRef<AbortController>(undefined);
   useEffect(() => () => reading.current?.abort(), []);
 
-  const start = async (body: object): Promise<void> => {
+  const start = async (body: { dryRun?: boolean }): Promise<void> => {
     reading.current?.abort();
     reading.current = new AbortController();
     const { signal } = reading.current;
@@ -29,10 +29,12 @@ export function useOperation(client: Pick<KubernetesClient, 'send'>, path: strin
     update({});
     try {
       const response = await client.send('POST', path, { body, signal });
-      for await (const { text, warning, error, done, backup } of readProgress(response)) {
+      for await (const { text, warning, error, isPartial, done, backup } of readProgress(response)) {
         if (text !== undefined) update({ lines: [...current.lines, text.trimEnd()] });
         if (warning) update({ warnings: [...current.warnings, warning] });
         if (backup) update({ warnings: [...current.warnings, ...listGaps(backup)] });
+        // The user may go on with the part that is possible.
+        if (error && isPartial && body.dryRun) return update({ state: 'done', warnings: [...current.warnings, error] });
         if (error) return update({ state: 'failed', error: new Error(error) });
         if (done) return update({ state: 'done' });
       }

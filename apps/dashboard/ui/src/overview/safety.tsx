@@ -12,6 +12,7 @@ const messages = defineMessages({
     problems: 'Problems of the servers',
     backup: 'Last good backup',
     disk: 'Fullest disk',
+    volume: 'Fullest volume',
     standby: 'Volumes without a standby',
     certificate: 'Next certificate to expire',
     unknown: 'Unknown',
@@ -25,7 +26,7 @@ const messages = defineMessages({
     lasts: 'not full within a year',
     unmeasured: (servers: string) => `not measured: ${servers}`,
     failing: (claim: string) => `${claim} has a problem`,
-    never: 'Never',
+    noBackup: 'Missing',
     loading: 'Checking the servers…',
   },
   zh: {
@@ -33,6 +34,7 @@ const messages = defineMessages({
     problems: '服务器的问题',
     backup: '最近的可用备份',
     disk: '最满的磁盘',
+    volume: '最满的卷',
     standby: '没有备用副本的卷',
     certificate: '最先到期的证书',
     unknown: '未知',
@@ -46,7 +48,7 @@ const messages = defineMessages({
     lasts: '一年内不会写满',
     unmeasured: (servers) => `未测量：${servers}`,
     failing: (claim) => `${claim} 存在问题`,
-    never: '从未备份',
+    noBackup: '缺失',
     loading: '正在检查服务器…',
   },
 });
@@ -71,7 +73,7 @@ function judgeProblems({ problems }: ServerList, t: Words): Verdict {
 function judgeBackups({ items, warnings }: BackupList, t: Words): Verdict {
   const good = items.findLast(({ missingVolumes, problems }) => missingVolumes.length + problems.length === 0);
   const detail = items.slice(-1).flatMap(listGaps).length > 0 ? t.gaps : warnings[0];
-  if (!good) return { tone: 'danger', text: warnings.length > 0 ? t.unknown : t.never, detail };
+  if (!good) return { tone: 'danger', text: warnings.length > 0 ? t.unknown : t.noBackup, detail };
   const ageMs = -msUntil(good.createdAt);
   return { tone: detail || ageMs > freshBackupMs ? 'progress' : 'success', text: t.ago(formatAge(ageMs)), detail };
 }
@@ -115,6 +117,16 @@ function judgeStandbys({ items }: VolumeList, t: Words, servers?: ServerList): V
   return { tone: single.length > 0 ? 'progress' : 'success', text };
 }
 
+function judgeVolumes({ items }: VolumeList, t: Words): Verdict | undefined {
+  const shares = items.flatMap(({ claim, bytes, usedBytes }) =>
+    usedBytes === undefined ? [] : { claim, share: usedBytes / bytes },
+  );
+  const [fullest] = shares.sort((a, b) => b.share - a.share);
+  if (!fullest) return items.length === 0 ? { tone: 'neutral', text: t.none } : undefined;
+  const tone = fullest.share >= 0.9 ? 'danger' : fullest.share >= 0.8 ? 'progress' : 'success';
+  return { tone, text: `${Math.round(fullest.share * 100)} %`, detail: fullest.claim };
+}
+
 function judgeCertificate({ nextCertificate }: ServerList, t: Words): Verdict | undefined {
   if (!nextCertificate) return undefined;
   const leftMs = msUntil(nextCertificate.expires);
@@ -154,6 +166,7 @@ export function Safety({ namespace }: { namespace: string | undefined }) {
         {tile(t.problems, '/servers', servers, judgeProblems)}
         {tile(t.backup, '/backups', backups, judgeBackups)}
         {tile(t.disk, '/servers', servers, judgeDisks)}
+        {tile(t.volume, '/volumes', volumes, judgeVolumes)}
         {tile(t.standby, '/volumes', volumes, (list) => judgeStandbys(list, t, servers.value))}
         {tile(t.certificate, certificatePage, servers, judgeCertificate)}
       </div>

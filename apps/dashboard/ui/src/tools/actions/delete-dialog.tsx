@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import { Field, Notice, Select, TextField } from '../../components';
+import { Notice, SelectField, TextField } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
 import { ActionDialog } from './action-dialog';
 import { type ActionDialogContext } from './context';
@@ -64,22 +64,13 @@ export function DeleteDialog({ type, object, requests, onDone, onDeleted, onClos
           </span>
         </label>
       ) : (
-        <Field label={t.dependents}>
-          {(attributes) => (
-            <Select
-              {...attributes}
-
-              value={policy}
-              onChange={(value) => setPolicy(value as typeof policy)}
-            >
-              {policies.map((id) => (
-                <option key={id} value={id}>
-                  {t[id]}
-                </option>
-              ))}
-            </Select>
-          )}
-        </Field>
+        <SelectField label={t.dependents} value={policy} onChange={(value) => setPolicy(value as typeof policy)}>
+          {policies.map((id) => (
+            <option key={id} value={id}>
+              {t[id]}
+            </option>
+          ))}
+        </SelectField>
       )}
       {warning && <TextField label={t.confirm(name)} value={typed} onChange={setTyped} />}
     </ActionDialog>

@@ -88,7 +88,8 @@ export class LogCollector {
       this.colorOfPod.set(pod, color);
       // Pods of a workload have the same beginning of their name.
       const { generateName = '' } = metadata;
-      const shortName = pod.startsWith(generateName) ? pod.slice(generateName.length) : pod;
+      const suffix = pod.startsWith(generateName) ? pod.slice(generateName.length) : pod;
+      const shortName = [metadata.labels?.['compose.nestor.dev/service'], suffix].filter(Boolean).join('-');
       const label = spec.containers.length > 1 || spec.initContainers ? `${shortName}/${container}` : shortName;
       const target = {
         add: this.buffer.add.bind(this.buffer),
