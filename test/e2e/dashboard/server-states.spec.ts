@@ -170,6 +170,7 @@ describeWith(['postgres', 'chromium'], 'the states of servers in the dashboard',
     await dialog.getByLabel('Namespace or claim').fill('shop0');
     await button('Show plan').click();
     await dialog.locator('.warning').getByText('not everything').waitFor();
+    await dialog.getByLabel('Type shop0 to confirm').fill('shop0');
     await dialog.getByRole('button', { name: 'Restore' }).click();
     expect(await dialog.getByRole('alert').textContent()).toContain('not everything');
   });

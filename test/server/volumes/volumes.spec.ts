@@ -188,6 +188,7 @@ describeWith([...needs], 'replicated volumes on three servers', () => {
       await dialog.getByRole('button', { name: 'Restore' }).or(dialog.getByRole('alert')).waitFor();
       expect(await dialog.textContent()).toMatch(/create +PersistentVolumeClaim default.copy/);
       await expect(lab.sh('kubectl get pvc copy')).rejects.toThrow('not found');
+      await dialog.getByLabel('Type copy to confirm').fill('copy');
       await admin.complete('Restore');
       await lab.startPod('copy');
       expect(await lab.inPod('copy', 'cat /data/note')).toBe('saved');

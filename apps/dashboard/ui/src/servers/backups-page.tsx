@@ -133,7 +133,7 @@ function RestoreDialog({ backup, onClose }: { backup: string; onClose: () => voi
       path={serversPath(undefined, 'backups', backup, 'restore')}
       body={{ ...scope, as: as || undefined, toNode: toNode || undefined, overwrite }}
       hasPlan
-      confirmName={overwrite ? as || source : undefined}
+      confirmName={as || source}
       onClose={onClose}
     >
       <TextField label={t.source} hint={t.sourceHint} required value={source} onChange={setSource} />
