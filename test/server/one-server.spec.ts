@@ -176,7 +176,7 @@ describeWith(
         const common = { build: '.', image: 'app', stop_grace_period: '1s', user: '0' };
         const shell = (script: string) => ['busybox', 'sh', '-c', script];
         const volumes = ['data:/data'];
-        const release = async (text: string, command?: string[]) => {
+        const release = async (text: string, command?: string[], flags = '') => {
           const services = {
             db: { ...common, volumes, restart: 'always' },
             migrate: {
@@ -195,7 +195,7 @@ describeWith(
           await onLaptop(
             `echo ${text} >index.html; echo '${JSON.stringify({ services, volumes: { data: {} } })}' >compose.yaml`,
           );
-          return compose('up');
+          return compose('up', flags);
         };
         await release('a');
         const curl = visit(addresses[1]!).replaceAll('shop.example', 'www.example');
@@ -204,7 +204,7 @@ describeWith(
         expect(await compose('rollback')).toContain('to release 4');
         await compose('restart');
         await compose('run', '--rm web busybox true');
-        await compose('up', '--no-build');
+        await release('a', undefined, '--no-build');
         await release('b');
         await compose('exec', 'db busybox touch /data/bad');
         for (let attempt = 0; attempt < 2; attempt++)

@@ -6,9 +6,8 @@ import { hasExited } from '../control/workload-control';
 import { POLL_MS, type ProjectObjects } from '../state/project-objects';
 import { checkServiceNames, type ReplicaPod, replicaPods } from '../state/replicas';
 import { type Session } from '../state/session';
-import { memberNames } from '../up/convergence';
 import { startProject } from '../up/up';
-import { type UpRequest } from '../up/up-flags';
+import { type UpRequest, memberNames } from '../up/up-flags';
 import { withLogs } from './logs';
 
 const KILLED = 137;

@@ -7,7 +7,7 @@ import { isStopped, keepOldestPods, listPods, overlaps, startWorkload } from '..
 import { type Change, isCurrent, type LiveObject, type ProjectObjects } from '../state/project-objects';
 import { formatAnnotation, pinImages, plannedRevision, renewPods } from '../state/revisions';
 import { type LiveWorkload } from '../state/service-state';
-import { isRecreated, keepsDeployedImages, type UpRequest } from './up-flags';
+import { isRecreated, keepsDeployedImages, memberNames, type UpRequest } from './up-flags';
 
 /** On a workload: the IDs that its images had on this machine at the last `up`. */
 const imagesAnnotation = 'compose.nestor.dev/local-image-ids';
@@ -123,11 +123,6 @@ export class Convergence {
     Object.assign(workload.spec?.template.metadata?.annotations ?? {}, ofPods);
     return workload;
   }
-}
-
-/** The service, and the services that share its pod. */
-export function memberNames({ name, guests = [] }: ServicePlan): string[] {
-  return [name, ...guests.map((guest) => guest.name)];
 }
 
 function isPinned(workload: LiveWorkload | undefined): boolean {

@@ -1,8 +1,7 @@
 // What the flags of `up` change in a project and its plan.
-import { labelValue, objectId, type Plan, type Project, suggestion } from '#compose';
+import { labelValue, objectId, type Plan, type Project, suggestion, type ServicePlan } from '#compose';
 import { UserError } from '#machinery';
 import { isClaim, serviceOf } from '../state/project-objects';
-import { memberNames } from './convergence';
 
 export interface UpOptions {
   readonly detach?: boolean;
@@ -31,6 +30,11 @@ export interface UpRequest extends UpOptions {
 
 export function isRecreated(service: string, { forceRecreate, renewAnonVolumes, named }: UpRequest): boolean {
   return (forceRecreate === true || renewAnonVolumes === true) && (named.length === 0 || named.includes(service));
+}
+
+/** The service, and the services that share its pod. */
+export function memberNames({ name, guests = [] }: ServicePlan): string[] {
+  return [name, ...guests.map((guest) => guest.name)];
 }
 
 /** `run` must release neither the working tree nor an upload that a rollback has withdrawn. */

@@ -26,13 +26,13 @@ import { imageIdsOf } from '../state/revisions';
 import { type Session } from '../state/session';
 import { describeLimits, describeTarget } from '../state/target';
 import { buildImages } from './build-images';
-import { Convergence, memberNames } from './convergence';
+import { Convergence } from './convergence';
 import { reportKeptVolumes, VolumeCopier } from './copy-volumes';
 import { findImageVolumes, type ImageVolumes } from './image-volumes';
 import { Planner } from './planner';
 import { saltOf } from './private-values';
 import { requireOwnWrites, withRelease } from './record-release';
-import { isRecreated, keepsDeployedImages, type UpRequest, withFlags } from './up-flags';
+import { isRecreated, keepsDeployedImages, memberNames, type UpRequest, withFlags } from './up-flags';
 
 const ADDRESS_WAIT = { timeoutMs: 5000, intervalMs: 200 };
 
