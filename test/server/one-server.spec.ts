@@ -215,6 +215,24 @@ describeWith(
         expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['a', 'b']));
         expect(await compose('exec', 'db busybox cat /data/log')).toBe('a\nbroken\na\na\na\na\nb\na\na\n');
       }, 600_000);
+
+      it('returns a domain to a renamed service only when that listens', async () => {
+        const release = (name: string, seconds: number) => {
+          const command = ['busybox', 'sh', '-c', `busybox sleep ${seconds}; exec busybox httpd -f -p 8080 -h /www`];
+          const route = { domain: 'www.example.com', port: 8080 };
+          const service = { build: '.', command, stop_grace_period: '1s', 'x-nestor': route };
+          return onLaptop(`echo ${name} >index.html; echo '${JSON.stringify({ services: { [name]: service } })}' >compose.yaml
+            nestor compose up --context prod`);
+        };
+        const curl = visit(addresses[1]!).replaceAll('shop.example', 'www.example');
+        await release('web', 8);
+        await release('app', 0);
+        await eventually(async () => expect(await onLaptop(curl)).toBe('app\n'), 60_000);
+        const visitor = lab.start('host4', `exec ${curl}'/?[1-99999]' --no-buffer --rate 50/s`);
+        await onLaptop('nestor compose rollback --context prod');
+        await visitor.stop();
+        expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['app', 'web']));
+      }, 600_000);
     });
   },
 );

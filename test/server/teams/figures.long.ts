@@ -48,11 +48,13 @@ describeWith(['nats', 'root', 'nft', 'ip', 'postgres', 'chromium', 'busybox'], '
     const file = `${servers.directory}/compose.yaml`;
     writeFileSync(file, project);
     await servers.sh('host1', 'tar -c -C /bin busybox | nestor image import - shop:1');
+    await servers.sh('host1', `nestor user add laptop --role cluster-admin >${file}.kubeconfig`);
+    const onLaptop = `HOME=/nonexistent KUBECONFIG=${file}.kubeconfig setpriv --reuid 65534 --regid 65534 --clear-groups`;
     const deploy = (team: string): Promise<string> =>
       servers.sh(
         'host1',
         `nestor team add ${team} --domain ${team}.example.com
-        TEAM=${team} nestor compose -f ${file} -p ${team} up -d --kubeconfig /var/lib/nestor/kubeconfig`,
+        TEAM=${team} ${onLaptop} nestor compose -f ${file} -p ${team} up -d --context laptop`,
       );
     for (let first = 0; first < 100; first += 5)
       await Promise.all([0, 1, 2, 3, 4].map((index) => deploy(`team${first + index}`)));
@@ -65,8 +67,10 @@ describeWith(['nats', 'root', 'nft', 'ip', 'postgres', 'chromium', 'busybox'], '
       for (const [path, text] of Object.entries(pages)) {
         await admin.visit(path);
         const shownAt = `document.querySelector('main')?.textContent.includes('${text}') && performance.now()`;
-        const poll = `new Promise((done) => { const look = () => { const at = ${shownAt}; at ? done(at) : requestAnimationFrame(look); }; look(); })`;
-        times.get(path)!.push(await admin.page.evaluate<number>(poll));
+        const poll = `new Promise((done) => { const look = () => { const at = ${shownAt}; at || performance.now() > 20000 ? done(at) : requestAnimationFrame(look); }; look(); })`;
+        const ms = await admin.page.evaluate<number>(poll);
+        expect(await admin.page.getByRole('main').textContent()).toContain(text);
+        times.get(path)!.push(ms);
         expect(await admin.page.getByRole('alert').allTextContents()).toEqual([]);
       }
     const median = (path: string): number => times.get(path)!.toSorted((a, b) => a - b)[2]!;

@@ -31,12 +31,16 @@ function pod(status: Partial<ContainerStatus>, revision = 'new'): Pod {
 }
 
 const healthy = pod({ state: running, ready: true });
+const old = pod({ state: running }, 'old');
+const deleted = { ...old, metadata: { ...old.metadata, deletionTimestamp: started } };
 
 it.each([
   ['is healthy', [healthy], 1, { phase: 'ready', hasStarted: true }],
   ['is not healthy yet', [pod({ state: running })], 19, { phase: 'running', hasStarted: true }],
   ['stays unhealthy', [pod({ state: running })], 21, { phase: 'running', hasStarted: true, failure: 'is unhealthy' }],
   ['still has an old pod', [healthy, pod({ state: running }, 'old')], 30, { phase: 'pending', hasStarted: false }],
+  ['has an old pod that is ending', [healthy, deleted], 29, { phase: 'pending', hasStarted: false }],
+  ['has an old pod on a dead machine', [healthy, deleted], 31, { phase: 'ready', hasStarted: true }],
   ['has crashed once', [pod(crashed)], 1, { phase: 'pending', hasStarted: true }],
   [
     'keeps crashing',

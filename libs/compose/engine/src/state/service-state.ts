@@ -1,6 +1,6 @@
 import { type DaemonSet, type Deployment, type CoreEvent, type Job } from '#api';
 import { type DeepReadonly, isConditionTrue } from '#machinery';
-import { hostPortsOf, restartAnnotation } from '#pods';
+import { hostPortsOf, isPodTerminal, restartAnnotation } from '#pods';
 import { splitByService } from './pod-members';
 import { describePortHolder, type LivePod, type PodState, podStateOf } from './pod-state';
 import { serviceOf } from './project-objects';
@@ -37,6 +37,8 @@ const TOLERATED_PROMPT_RESTARTS = 4;
 const RECOVERY_MS = 5000;
 /** A quota still counts a replaced pod for a moment, and refuses its successor until then. */
 const QUOTA_LAG_MS = 5000;
+/** How long after its grace period a deleted pod is waited for. */
+const STRANDED_MS = 30_000;
 const hopelessReasons = /^(ErrImage|ImagePullBackOff|InvalidImageName|RegistryUnavailable|CreateContainer)/;
 
 /** The pods of a workload, also those that have ended. */
@@ -52,7 +54,7 @@ export function serviceStateOf(workload: LiveWorkload, observation: Observation)
   const { annotations = {} } = workload.spec?.template.metadata ?? {};
   const all = selectPods(workload, observation.pods);
   // Controllers replace pods that were evicted, and leave them behind.
-  const active = all.filter(({ status }) => status?.phase !== 'Failed' && status?.phase !== 'Succeeded');
+  const active = all.filter((pod) => !isPodTerminal(pod) && !isStranded(pod, observation.now));
   const current = active.filter(
     ({ metadata }) => metadata?.annotations?.[revisionAnnotation] === annotations[revisionAnnotation],
   );
@@ -69,6 +71,11 @@ export function serviceStateOf(workload: LiveWorkload, observation: Observation)
   const isRetry = workload.kind === 'Job' && all.some(({ status }) => status?.phase === 'Failed');
   const isSteady = isComplete && !containers.some((pod) => mayCrashAgain(pod, isRetry, observation.now));
   return { hasStarted, phase: isSteady ? phaseOf(states) : 'pending', failure };
+}
+
+/** A deleted pod stays for as long as its machine is down. */
+function isStranded({ metadata, status }: LivePod, now: number): boolean {
+  return now - Date.parse(metadata?.deletionTimestamp ?? '') > STRANDED_MS && !isConditionTrue(status, 'Ready');
 }
 
 /** A container in a crash loop is running for a moment of each attempt. */

@@ -115,7 +115,10 @@ class RollbackPlan {
     return [
       ...this.services.map((one) => `${serviceOf(one)} ${this.describeService(one)}`),
       ...others.map((one) => `${shownName(one)} is restored`),
-      ...this.gone.map((one) => `${shownName(one)} is removed`),
+      ...this.gone.map(
+        (one) =>
+          `${shownName(one)} is removed${this.goneFirst.includes(one) ? ' first, to free its ports or volumes' : ''}`,
+      ),
     ];
   }
 
@@ -142,12 +145,26 @@ class RollbackPlan {
       }));
     await new ServiceStarter(startable, objects, observer, { warn: reporter.warn, goal: 'healthy' }).run();
     await requireOwnWrites(objects, this.services);
-    for (const route of routes) await objects.write(route);
+    for (const route of routes) {
+      await this.waitForBackend(route);
+      await objects.write(route);
+    }
     const rest = this.gone.filter((one) => !this.goneFirst.includes(one));
     await remove(rest.filter(({ kind }) => kind === 'Ingress'));
     for (const group of inStopOrder(rest.filter(isWorkload))) await remove(group);
     await remove(rest.filter((one) => one.kind !== 'Ingress' && !isWorkload(one)));
     observer.endWaiting();
+  }
+
+  /** A service without a health check has started before it listens. */
+  private async waitForBackend(route: Manifest): Promise<void> {
+    const { objects } = this.session;
+    const backend = this.services.find((one) => one.kind === 'Deployment' && serviceOf(one) === serviceOf(route));
+    if (backend === undefined) return;
+    await objects.waitUntil(shownName(backend), 'ready', async () => {
+      const { spec, status } = ((await objects.find(backend.kind, backend.metadata.name)) ?? {}) as Deployment;
+      return spec?.replicas === 0 || Boolean(status?.readyReplicas);
+    });
   }
 
   private async start(workload: Manifest) {
