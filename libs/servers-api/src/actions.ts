@@ -44,7 +44,7 @@ export type VolumeAction = Extract<Action['type'], `volumes/${string}`>;
 export interface Caller {
   readonly user: string;
   readonly namespace: string;
-  /** The user may do the same in all namespaces. */
+  /** RBAC would allow this request in every namespace. */
   readonly isClusterWide: boolean;
 }
 

@@ -171,7 +171,8 @@ async function warnIfOverfull({ objects, reporter }: Session, { key, claim }: Vo
 }
 
 /**
- * BusyBox's tar ignores sizes from 8 GiB and owners that it cannot set. So this checks the largest file, and one of each owner.
+ * BusyBox's tar silently cuts off files of 8 GiB or more, and skips owners that it cannot set. So this checks the size of the
+ * largest file, and one file of each owner.
  * Resolves with the bytes of all files.
  */
 async function receive({ reporter }: Session, { key }: VolumeImport, files: ContainerFiles, archive: Readable) {

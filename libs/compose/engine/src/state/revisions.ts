@@ -58,7 +58,7 @@ export function plannedRevision({ spec }: LiveWorkload): string | undefined {
   return spec?.template.metadata?.annotations?.[revisionAnnotation]?.split('.')[0];
 }
 
-/** The annotations of a template that replace its pods, and keep the versions of its uploaded images. */
+/** Annotations for the pod template. They start a rollout that keeps the current versions of uploaded images. */
 export function renewPods(workload: LiveWorkload): Record<string, string> {
   const revision = `${plannedRevision(workload)}.${randomUUID()}`;
   return { [revisionAnnotation]: revision, ...pinImages(workload.spec?.template) };

@@ -123,7 +123,7 @@ export class TeamAdmission implements AdmissionPlugin {
     for (const route of routeKinds.flatMap((kind) => this.list(kind))) {
       const home = route.metadata?.namespace;
       const host = claimedHosts(route).find((one) => after.isForeign(home, one) && !before.isForeign(home, one));
-      // The dashboard's own Ingress changes after the reservation.
+      // When the dashboard gets a new domain, its Ingress still has the old one. That is no conflict.
       if (host === undefined || host === before.dashboard) continue;
       conflicts.push(
         host === after.dashboard
