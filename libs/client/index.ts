@@ -34,5 +34,6 @@ export {
   textIn,
 } from './src/parse-kubeconfig';
 export { createKubeconfigClient, KubeconfigConnection } from './src/kubeconfig-connection';
+export { cordon, evict } from './src/eviction';
 export { expandGenerateName } from './src/generate-name';
 export { WriteWindow } from './src/write-window';

@@ -1,5 +1,6 @@
 /** From objects, events and last log lines to root causes. All functions are pure; see README.md. */
 export { type Cause, type CauseId, causesOf, type Field, formatRef, type ObjectRef, refKey, refOf } from './src/cause';
+export { type CrowdedWorkload, findCrowdedWorkloads, findCrowdingNotes } from './src/crowding';
 export { diagnose } from './src/diagnose';
 export { formatCauses } from './src/format';
 export {

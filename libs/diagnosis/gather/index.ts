@@ -1,3 +1,3 @@
 /** Reads what `diagnose` needs from any Kubernetes API, with the rights of a client; see ../README.md. */
-export { gather, type Gathered, type GatherOptions } from './src/gather';
+export { gather, type Gathered, type GatherOptions, gatherPlacement } from './src/gather';
 export { type Coverage, type Inspector, investigate } from './src/investigate';

@@ -2,19 +2,19 @@ import { type Cause, formatRef, type ObjectRef } from './cause';
 
 const mostAffected = 6;
 
-/** Plain text for a terminal or an error message, with an empty line between causes. */
-export function formatCauses(causes: readonly Cause[]): string {
-  return causes.map(formatCause).join('\n\n');
+/** Plain text for a terminal or an error message, with an empty line between causes. A label replaces their severity. */
+export function formatCauses(causes: readonly Cause[], label?: string): string {
+  return causes.map((cause) => formatCause(cause, label ?? cause.severity.toUpperCase())).join('\n\n');
 }
 
-function formatCause({ severity, object, summary, evidence, affected, nextStep }: Cause): string {
+function formatCause({ object, summary, evidence, affected, nextStep }: Cause, label: string): string {
   const place = object.namespace === undefined ? '' : ` in ${object.namespace}`;
   const rows = [
     ...evidence.flatMap(({ source, text }) => text.split('\n').map((line) => row(source, line))),
     ...(affected.length === 0 ? [] : [row('affects', formatAffected(affected, object.namespace))]),
     row('next', nextStep),
   ];
-  return [`${severity.toUpperCase()} ${formatRef(object)}${place}: ${summary}`, ...rows].map(printable).join('\n');
+  return [`${label} ${formatRef(object)}${place}: ${summary}`, ...rows].map(printable).join('\n');
 }
 
 function row(label: string, text: string): string {

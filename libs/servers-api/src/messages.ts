@@ -41,7 +41,7 @@ export interface ServerList {
   readonly items: readonly Machine[];
   /** The problems that `nestor status` prints. */
   readonly problems: readonly Problem[];
-  /** What `nestor status` says about backups and alerts, such as that they are off. */
+  /** What `nestor status` says about backups and alerts, such as that they are off, and about replicas that share one machine. */
   readonly notes?: readonly string[];
   /** The first to expire, among the certificates of the servers and the certificates that Nestor has obtained for domains. */
   readonly nextCertificate?: { readonly name: string; readonly expires: string };

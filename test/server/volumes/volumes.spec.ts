@@ -7,6 +7,7 @@ import { Tunnels } from '../failover/tunnels';
 import { START_MS } from '../servers-lab';
 import { BrowserUser } from './browser-user';
 import { describeLaptopCommands } from './laptop-commands';
+import { describeSpreading } from './spreading';
 import { DISK, needs, VolumeLab } from './volume-lab';
 
 jest.setTimeout(2 * START_MS);
@@ -101,6 +102,8 @@ describeWith([...needs], 'replicated volumes on three servers', () => {
     await lab.sh('kubectl uncordon host1');
     await lab.until(async () => expect(await lab.sh('nestor logs --since 1h')).toContain('performing post-bootstrap'));
   });
+
+  describeSpreading(() => lab);
 
   it('promotes a standby after the loss of the machine, which keeps its last writes', async () => {
     await expect(lab.sh('nestor volume promote data-postgres-0 --yes')).rejects.toThrow('which works');

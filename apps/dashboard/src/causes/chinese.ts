@@ -886,5 +886,9 @@ export const chinese: Catalogue = {
       summary: 'Pod 在宽限期结束后仍然存在。',
       nextStep: '请检查节点 {node} 上的 kubelet 和容器运行时。',
     },
+    'replicas-share-machine': {
+      summary: '全部 {count} 个副本都在 {node} 上运行，该机器一旦故障，它们将全部停止。',
+      nextStep: '请将部分副本替换为其他机器上的 Pod：nestor spread {workload} -n {namespace}',
+    },
   },
 };

@@ -1,4 +1,4 @@
-import { type Cause, causesOf, diagnose } from '#diagnosis';
+import { type Cause, causesOf, diagnose, findCrowdingNotes } from '#diagnosis';
 import { type Coverage, gather, type GatherOptions, type Inspector, investigate } from '#diagnosis/gather';
 import { type JsonValue } from '#machinery';
 import { parseBody } from '../cluster/parse-body';
@@ -18,6 +18,7 @@ export async function findCauses(options: GatherOptions, { read, inspect }: Clus
   const raw = async ({ path }: { readonly path: string }) => parseBody(await read(path)) as JsonValue;
   const snapshot = await gather({ raw }, options);
   const { all, ...coverage } = await investigate({ raw }, snapshot, (known) => ({ all: diagnose(known) }), inspect);
+  all.push(...findCrowdingNotes(snapshot));
   const [name] = options.namespaces ?? [];
   return { causes: name === undefined ? all : causesOf(all, { kind: 'Namespace', name }), ...coverage };
 }

@@ -68,4 +68,14 @@ export function addDiagnosisCommands(root: Command): void {
     .addHelpText('after', `${checkExamples}\n${exitCodes}`)
     .exitOverride(exitOnUsageError)
     .action(lazyCommand(async () => (await import('./check.js')).check));
+  root
+    .command('spread')
+    .description('replace replicas that share one machine with pods on other machines, one at a time')
+    .argument('[workload]', 'deployment/web or statefulset/db; default: all in the namespace')
+    .option('-n, --namespace <name>', "default: the context's namespace")
+    .addOption(new Option('-A, --all-namespaces', 'the workloads of all namespaces').conflicts('namespace'))
+    .option('--timeout <duration>', 'limit of each wait for a budget or a new pod; default: 5m', seconds(1, 86_400))
+    .option('--kubeconfig <file>', 'default: the kubeconfig in the data directory')
+    .addOption(dataDir())
+    .action(lazyCommand(async () => (await import('./spread.js')).spread));
 }

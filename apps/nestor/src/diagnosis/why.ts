@@ -73,12 +73,13 @@ function questionOf(words: readonly string[], { from, to }: WhyOptions): (inquir
   return (inquiry) => inquiry.objects(names);
 }
 
-function printReport({ causes, route = [], hops = [], steps = [], checked, unread }: Report): void {
+function printReport({ causes, notes = [], route = [], hops = [], steps = [], checked, unread }: Report): void {
   if (route.length > 0) console.log(`Served by ${route.map(formatRef).join(' → ')} in ${route[0]?.namespace}\n`);
   const rows = [...hops, ...steps];
   if (rows.length > 0)
     console.log(`${alignColumns(rows.map(({ name, result, detail }) => [name, result, terminalText(detail)]))}\n`);
   if (causes.length > 0) console.log(`${formatCauses(causes)}\n`);
+  if (notes.length > 0) console.log(`${formatCauses(notes, 'NOTE')}\n`);
   const last = steps.at(-1);
   if (last?.result === 'failed') console.log(`The connection stops at: ${last.name}.`);
   else if (causes.length === 0 && rows.some(({ result }) => result !== 'ok'))

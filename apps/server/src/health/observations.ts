@@ -118,7 +118,8 @@ export async function observeCluster(directory: ServerDirectory): Promise<Observ
   };
 }
 
-function attempt<T>(read: () => Promise<T>): Promise<T | Failure> {
+/** Turns an error of `read`, or a wait of 10 s, into a `Failure`. */
+export function attempt<T>(read: () => Promise<T>): Promise<T | Failure> {
   const signal = AbortSignal.timeout(RESPONSE_MS);
   return unlessAborted(signal, read).catch((error: unknown) => ({
     error: signal.aborted ? `timed out after ${RESPONSE_MS / 1000} s` : errorMessage(error),

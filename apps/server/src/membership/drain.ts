@@ -1,6 +1,6 @@
-import { type Pod, resources } from '#api';
-import { type ObjectClient } from '#client';
-import { ApiError, controllerOf, type DeepReadonly, pollUntil, systemClock, UserError } from '#machinery';
+import { resources } from '#api';
+import { cordon, evict, type ObjectClient } from '#client';
+import { controllerOf, keyOf, pollUntil, systemClock, UserError } from '#machinery';
 
 const POLL_MS = 500;
 
@@ -25,8 +25,10 @@ export async function drain(
       const { items } = await client.list(resources.pods, { fieldSelector: `spec.nodeName=${name}` });
       const pods = items.filter((pod) => controllerOf(pod)?.kind !== 'DaemonSet');
       reasons = [];
-      for (const pod of pods)
-        reasons.push(`${pod.metadata?.namespace}/${pod.metadata?.name}: ${await evict(client, pod)}`);
+      for (const pod of pods) {
+        const refusal = pod.metadata?.deletionTimestamp === undefined ? await evict(client, pod) : undefined;
+        reasons.push(`${keyOf(pod)}: ${refusal?.message ?? 'it is terminating'}`);
+      }
       return pods.length === 0;
     });
     if (!isEmpty)
@@ -34,24 +36,6 @@ export async function drain(
     await afterwards();
   } catch (error) {
     await cordon(client, name, nodes[0]?.spec?.unschedulable ?? false);
-    throw error;
-  }
-}
-
-async function cordon(client: ObjectClient, name: string, unschedulable: boolean): Promise<void> {
-  await client.patch(resources.nodes, { namespace: '', name }, 'merge', { spec: { unschedulable } });
-}
-
-/** @returns why the pod may still be there */
-async function evict(client: ObjectClient, { metadata = {} }: DeepReadonly<Pod>): Promise<string> {
-  const { namespace, name, deletionTimestamp } = metadata;
-  const path = `/api/v1/namespaces/${namespace}/pods/${name}/eviction`;
-  const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name } };
-  try {
-    if (deletionTimestamp === undefined) await client.raw({ method: 'POST', path, body });
-    return 'it is terminating';
-  } catch (error) {
-    if (error instanceof ApiError) return error.message;
     throw error;
   }
 }

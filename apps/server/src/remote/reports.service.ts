@@ -16,7 +16,7 @@ import { type Logger } from '#telemetry';
 import { isBackupOf } from '../backup/backup-catalog';
 import { listOnServers } from '../backup/list-on-servers';
 import { type DisksReport } from '../disks/disks.controller';
-import { type ClusterStatus, summarizeCluster } from '../health/cluster-status';
+import { type ClusterStatus, describeCrowding, summarizeCluster } from '../health/cluster-status';
 import { observeCluster } from '../health/observations';
 import { findProblems } from '../health/problems';
 import { LocalServer, LOGGER } from '../machine/local-server';
@@ -41,6 +41,7 @@ export class ReportsService {
     return { items: items.filter(({ name }) => isBackupOf(this.local.cluster.name, name)), warnings };
   });
   private readonly disks = new SharedRead(KEEP_MS, () => this.withApi((client) => this.readDisks(client)));
+  private readonly crowding = new SharedRead(10 * KEEP_MS, () => describeCrowding(this.local.directory));
   private readonly namespaces = new SharedRead(KEEP_MS, () => this.withApi((api) => api.list(resources.namespaces)));
 
   constructor(
@@ -63,9 +64,9 @@ export class ReportsService {
     const { directory } = this.local;
     // The observations say why the API fails. The gateway can still authorize this request then.
     const reading = unlessAborted(AbortSignal.timeout(2 * DISKS_MS), () => this.disks.get()).catch(() => new Map());
-    const [seen, disks] = await Promise.all([observeCluster(directory), reading]);
+    const [seen, disks, crowding] = await Promise.all([observeCluster(directory), reading, this.crowding.get()]);
     const { problems } = findProblems(seen, directory);
-    const status = summarizeCluster(seen, problems);
+    const status = summarizeCluster(seen, problems, crowding);
     // Viewers could guess a password from the digest of its setting.
     const servers = status.servers.map((server) => {
       if ('error' in server) return server;
@@ -76,7 +77,13 @@ export class ReportsService {
     const notes = seen.servers.flatMap((server) =>
       'error' in server ? [] : ['backup', 'alerts'].flatMap((name) => server.sections[name]?.lines ?? []),
     );
-    return { items, problems, notes: [...new Set(notes)], nextCertificate, status: { ...status, servers } };
+    return {
+      items,
+      problems,
+      notes: [...new Set(notes), ...crowding],
+      nextCertificate,
+      status: { ...status, servers },
+    };
   }
 
   private async readVolumes(): Promise<VolumeList> {

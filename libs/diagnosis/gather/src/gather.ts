@@ -11,7 +11,7 @@ import {
   type Unread,
   wantedLogs,
 } from '#diagnosis';
-import { ApiError, type KubernetesObject, Semaphore } from '#machinery';
+import { ApiError, type KubernetesObject, Semaphore, UserError } from '#machinery';
 import { certificateOf, redact } from './redact';
 
 const maximumLogs = 50;
@@ -57,6 +57,17 @@ export async function gather(client: Client, options: GatherOptions): Promise<Ga
   const requests = wantedLogs(snapshot, options.focus?.(snapshot)).slice(0, maximumLogs);
   const logs = await Promise.all(requests.map((request) => reader.readLog(request)));
   return { ...snapshot, logs, unread };
+}
+
+/** Reads only what `findCrowdedWorkloads` needs. @throws UserError if a list fails, except for forbidden nodes and volumes */
+export async function gatherPlacement(client: Client, namespaces?: readonly string[]): Promise<Snapshot> {
+  const kinds = ['Pod', 'Deployment', 'ReplicaSet', 'StatefulSet', 'Node', 'PersistentVolume', 'PersistentVolumeClaim'];
+  const [reader, now] = [new SnapshotReader(client), Date.now()];
+  const needed = neededResources.filter(({ kind }) => kinds.includes(kind));
+  await Promise.all(needed.map((resource) => reader.readResource(resource, { namespaces, now })));
+  const failure = reader.unread.find((one) => !one.isForbidden || !/^(nodes|persistentvolume)/.test(one.resource));
+  if (failure !== undefined) throw new UserError(failure.message);
+  return { objects: reader.objects, listed: reader.listed, now };
 }
 
 function parseLog(text: string): Pick<ContainerLog, 'lines' | 'times'> {

@@ -964,4 +964,8 @@ export const englishCauses = {
     summary: 'The pod is still there after its grace period.',
     nextStep: 'Check the kubelet and the container runtime on node {node}.',
   },
+  'replicas-share-machine': {
+    summary: 'All {count} replicas run on {node}, so a failure of that machine stops them all.',
+    nextStep: 'Replace some of them with pods on other machines: nestor spread {workload} -n {namespace}',
+  },
 } as const;

@@ -4,6 +4,7 @@ import {
   causesOf,
   type ConnectionTrace,
   diagnose,
+  findCrowdingNotes,
   formatRef,
   type Hop,
   likelyName,
@@ -28,6 +29,8 @@ import { type Target, TargetResolver } from './targets';
 /** What `nestor why` prints, also as JSON. */
 export interface Report extends Coverage {
   readonly causes: readonly Cause[];
+  /** Risks for workloads that work now. They do not change the exit code. */
+  readonly notes?: readonly Cause[];
   /** For a URL: the objects that serve it. */
   readonly route?: readonly ObjectRef[];
   readonly hops?: readonly Hop[];
@@ -64,6 +67,7 @@ export class Inquiry {
     const { causes, ...coverage } = await this.analyze(snapshot, (known) => ({ causes: diagnose(known) }));
     return {
       causes: name === undefined ? causes : causesOf(causes, { kind: 'Namespace', name }),
+      notes: findCrowdingNotes(snapshot),
       ...coverage,
     };
   }
@@ -95,8 +99,8 @@ export class Inquiry {
     const others = objects.filter(({ kind }) => !neededResources.some((resource) => resource.kind === kind));
     const whole = { ...snapshot, objects: [...snapshot.objects, ...others] };
     const { causes, ...coverage } = await this.analyze(whole, (known) => ({ causes: diagnose(known) }));
-    const relevant = new Set(objects.flatMap((object) => causesOf(causes, subjectOf(object))));
-    return { causes: causes.filter((cause) => relevant.has(cause)), ...coverage };
+    const isRelevant = (cause: Cause): boolean => objects.some((one) => causesOf([cause], subjectOf(one)).length > 0);
+    return { causes: causes.filter(isRelevant), notes: findCrowdingNotes(snapshot).filter(isRelevant), ...coverage };
   }
 
   async connection(fromName: string, toName: string): Promise<Report> {

@@ -1,0 +1,89 @@
+import { type Pod, resources } from '#api';
+import { cordon, evict, type ObjectClient } from '#client';
+import { type CrowdedWorkload, formatRef } from '#diagnosis';
+import { controllerOf, type DeepReadonly, keyOf, pollUntil, systemClock, UserError } from '#machinery';
+import { isPodActive, isPodAvailable } from '#pods';
+
+type Replica = DeepReadonly<Pod>;
+
+/** Moves replicas off their shared node. It evicts a pod only while all replicas are available, so it needs no disruption budget. */
+export class ReplicaMover {
+  constructor(
+    private readonly client: ObjectClient,
+    private readonly workload: CrowdedWorkload,
+    private readonly timeoutMs: number,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  /** Resolves when the node has only its share of the replicas, and all replicas are available. */
+  async spread(): Promise<void> {
+    const { ref, node, pods, otherMachines } = this.workload;
+    const share = Math.ceil(pods.length / (1 + (otherMachines ?? 1)));
+    // A cordon affects other workloads, so it is the second choice. A replicated volume does not move without one.
+    let needsCordon = pods[0]!.spec?.volumes?.some((volume) => volume.persistentVolumeClaim) ?? false;
+    let left = await this.waitUntilAvailable();
+    while (left.length > share) {
+      const before = left.length;
+      await this.replace(left.at(-1)!, needsCordon);
+      left = await this.waitUntilAvailable();
+      if (left.length < before) continue;
+      if (left.length < pods.length) break;
+      if (needsCordon || otherMachines === undefined)
+        throw new UserError(
+          `the scheduler chose ${node} again; ask an administrator whether another node can take the pod`,
+        );
+      needsCordon = true;
+    }
+    console.log(
+      `${formatRef(ref)} in ${ref.namespace} is spread: ${node} has ${left.length} of ${pods.length} replicas.`,
+    );
+  }
+
+  private async replace(pod: Replica, needsCordon: boolean): Promise<void> {
+    const { client } = this;
+    const { node: name } = this.workload;
+    console.log(`Evicting ${keyOf(pod)} from ${name}${needsCordon ? ', which is cordoned meanwhile' : ''}`);
+    // The dry run keeps the node schedulable while the budget allows nothing.
+    await this.waitFor('its PodDisruptionBudget to allow an eviction', async () => {
+      await this.waitUntilAvailable();
+      const refusal = await evict(client, pod, true);
+      if (refusal !== undefined && refusal.code !== 429) throw refusal;
+      return refusal === undefined;
+    });
+    const isOwnCordon =
+      needsCordon && !(await client.get(resources.nodes, { namespace: '', name })).spec?.unschedulable;
+    this.signal.throwIfAborted();
+    try {
+      if (isOwnCordon) await cordon(client, name, true);
+      const refusal = await evict(client, pod);
+      if (refusal !== undefined) throw refusal;
+      await this.waitForReplicas('scheduled', (replica) => Boolean(replica.spec?.nodeName));
+    } finally {
+      if (isOwnCordon) await cordon(client, name, false);
+    }
+  }
+
+  private waitUntilAvailable(): Promise<Replica[]> {
+    return this.waitForReplicas('available', (pod) => isPodAvailable(pod, this.workload.minReadySeconds, Date.now()));
+  }
+
+  /** @returns the replicas that are still on the shared node */
+  private waitForReplicas(state: string, hasState: (pod: Replica) => boolean): Promise<Replica[]> {
+    const { ref, node, pods } = this.workload;
+    const owner = controllerOf(pods[0]!)?.uid;
+    const advice = `run nestor why ${formatRef(ref)} -n ${ref.namespace}`;
+    return this.waitFor(`${pods.length} ${state} replicas; ${advice}`, async () => {
+      const { items } = await this.client.list(resources.pods, { namespace: ref.namespace });
+      const replicas = items.filter((pod) => controllerOf(pod)?.uid === owner && isPodActive(pod));
+      const isDone = replicas.length >= pods.length && replicas.every(hasState);
+      return isDone && replicas.filter(({ spec }) => spec?.nodeName === node);
+    });
+  }
+
+  private async waitFor<T>(what: string, check: () => Promise<T | false>): Promise<T> {
+    const { timeoutMs, signal } = this;
+    const result = await pollUntil(systemClock, { timeoutMs, intervalMs: 500, signal }, check);
+    if (result === undefined) throw new UserError(`timed out after ${timeoutMs / 1000} s waiting for ${what}`);
+    return result;
+  }
+}

@@ -1,0 +1,69 @@
+/** @needs only-node */
+import { type Deployment, type Node, resources } from '#api';
+import { cordon } from '#client';
+import { isPodActive } from '#pods';
+import { ReplicaMover } from '../../../apps/nestor/src/diagnosis/replica-mover';
+import { Cluster } from '../../../apps/test-kit';
+
+const PATIENCE_MS = 60_000;
+const web = `
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 3
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec: { containers: [{ name: main, image: web }] }`;
+
+jest.setTimeout(2 * PATIENCE_MS);
+
+describe('moving three replicas without a budget off one node', () => {
+  let cluster: Cluster;
+  const listPods = async () =>
+    (await cluster.client.list(resources.pods, { namespace: 'default' })).items.filter(isPodActive);
+  const cordonOthers = (isCordoned: boolean) =>
+    Promise.all(cluster.nodes.slice(1).map((node) => cordon(cluster.client, node, isCordoned)));
+
+  async function spread(timeoutMs: number, signal = new AbortController().signal): Promise<void> {
+    const ref = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: 'default', name: 'web' };
+    const workload = { ref, node: cluster.nodes[0]!, pods: await listPods(), minReadySeconds: 0, otherMachines: 2 };
+    await new ReplicaMover(cluster.client, workload, timeoutMs, signal).spread();
+  }
+
+  beforeEach(async () => {
+    jest.spyOn(console, 'log').mockReturnValue();
+    cluster = await Cluster.start({ nodes: 3 });
+    await cordonOthers(true);
+    await cluster.apply(web);
+    await cluster.waitFor<Deployment>('deployment/web', ({ status }) => status?.readyReplicas === 3);
+  });
+  afterEach(async () => {
+    jest.restoreAllMocks();
+    await cluster.stop();
+  });
+
+  it('ends with one replica on each node', async () => {
+    await cordonOthers(false);
+    for (const node of cluster.nodes) await cluster.waitFor<Node>(`node/${node}`, ({ spec }) => !spec?.taints?.length);
+    await spread(PATIENCE_MS);
+    expect(new Set((await listPods()).map(({ spec }) => spec?.nodeName))).toEqual(new Set(cluster.nodes));
+  });
+
+  it('evicts nothing while a replica is not ready', async () => {
+    await cluster.setPodReady('deployment/web', false);
+    const before = (await listPods()).map(({ metadata }) => metadata?.uid);
+    await expect(spread(1)).rejects.toThrow('waiting for 3 available replicas');
+    expect((await listPods()).map(({ metadata }) => metadata?.uid)).toEqual(before);
+  });
+
+  it('lifts its cordon when it is interrupted', async () => {
+    const [name, interruption] = [cluster.nodes[0]!, new AbortController()];
+    const ended = spread(PATIENCE_MS, interruption.signal).catch(String);
+    await cluster.waitFor<Node>(`node/${name}`, ({ spec }) => spec?.unschedulable === true);
+    interruption.abort(new Error('interrupted'));
+    expect(await ended).toContain('interrupted');
+    expect((await cluster.client.get(resources.nodes, { namespace: '', name })).spec?.unschedulable).toBeFalsy();
+  });
+});
