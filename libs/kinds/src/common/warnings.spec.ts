@@ -83,6 +83,12 @@ describe('warnings', () => {
       'spec.configSource: the feature is removed',
       'spec.externalID: this field is deprecated, and is unused by Kubernetes',
     ]);
+    expect(
+      warningsOf(ingresses, {
+        metadata: { annotations: { 'kubernetes.io/ingress.class': 'x' } },
+        spec: { ingressClassName: 'x' },
+      }),
+    ).toEqual([]);
     expect(warningsOf(ingresses, { metadata: { annotations: { 'kubernetes.io/ingress.class': 'x' } } })).toEqual([
       `annotation "kubernetes.io/ingress.class" is deprecated, please use 'spec.ingressClassName' instead`,
     ]);

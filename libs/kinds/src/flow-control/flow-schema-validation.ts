@@ -11,7 +11,7 @@ export const flowSchemaValidation: Validation<FlowSchema> = {
   validateUpdate: validateFlowSchema,
 };
 
-function validateFlowSchema({ spec: own }: DeepReadonly<FlowSchema>): FieldError[] {
+function validateFlowSchema({ metadata, spec: own }: DeepReadonly<FlowSchema>): FieldError[] {
   const { matchingPrecedence = 0, distinguisherMethod: method, priorityLevelConfiguration, rules } = own ?? {};
   const errors: FieldError[] = [];
   const precedence = spec.child('matchingPrecedence');
@@ -20,6 +20,9 @@ function validateFlowSchema({ spec: own }: DeepReadonly<FlowSchema>): FieldError
   }
   if (matchingPrecedence > MAXIMUM_PRECEDENCE) {
     errors.push(field.invalid(precedence, matchingPrecedence, `must not be greater than ${MAXIMUM_PRECEDENCE}`));
+  }
+  if (matchingPrecedence === 1 && metadata?.name !== 'exempt') {
+    errors.push(field.invalid(precedence, 1, "only the schema named 'exempt' may have matchingPrecedence 1"));
   }
   if (method !== undefined && method.type !== 'ByUser' && method.type !== 'ByNamespace') {
     const error = field.notSupported(spec.child('distinguisherMethod', 'type'), method.type, ['ByNamespace', 'ByUser']);

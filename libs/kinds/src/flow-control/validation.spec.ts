@@ -8,6 +8,14 @@ describe('validation of flow schemas', () => {
   const subjects = [{ kind: 'Group', group: { name: 'g' } }];
   const resourceRules = [{ verbs: ['get'], apiGroups: [''], resources: ['pods'], namespaces: ['*'] }];
 
+  it('reserves the first precedence for the schema exempt', () => {
+    const spec = { priorityLevelConfiguration, matchingPrecedence: 1 };
+    expect(problemsOf(flowSchemas, { metadata: { name: 'exempt' }, spec })).toEqual([]);
+    expect(problemsOf(flowSchemas, { metadata: { name: 'f' }, spec })).toEqual([
+      expect.stringContaining('spec.matchingPrecedence: Invalid value: 1'),
+    ]);
+  });
+
   it.each<[object, string[]]>([
     [{ subjects, resourceRules }, []],
     [

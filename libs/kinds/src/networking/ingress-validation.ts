@@ -37,8 +37,8 @@ const classAnnotation = 'kubernetes.io/ingress.class';
 export const ingressValidation: Validation<Ingress> = {
   validateCreate: validateIngress,
   validateUpdate: validateIngress,
-  warningsOnCreate: ({ metadata }) =>
-    metadata?.annotations?.[classAnnotation] === undefined
+  warningsOnCreate: ({ metadata, spec: own }) =>
+    metadata?.annotations?.[classAnnotation] === undefined || own?.ingressClassName !== undefined
       ? []
       : [`annotation "${classAnnotation}" is deprecated, please use 'spec.ingressClassName' instead`],
 };

@@ -1,7 +1,7 @@
 import { type PodSpec } from '#api';
 import { type DeepReadonly, field, type FieldError, type FieldPath, isQualifiedName } from '#machinery';
 import { invalids, isUnset } from '../validation/checks';
-import { validateAppArmorAnnotations } from './app-armor';
+import { appArmorPrefix, validateAppArmorAnnotations } from './app-armor';
 
 type Annotations = Readonly<Record<string, string>> | undefined;
 
@@ -41,13 +41,17 @@ function isInt32(text: string): boolean {
   return /^(0|-?[1-9]\d*)$/.test(text) && Number(text) >= -(2 ** 31) && Number(text) < 2 ** 31;
 }
 
-/** The annotation that marks mirror pods is immutable. */
+/** The annotations that mark mirror pods and choose AppArmor profiles are immutable. */
 export function validatePodAnnotationsUpdate(
   annotations: Annotations,
   old: Annotations,
   path: FieldPath,
 ): FieldError[] {
-  return annotations?.[mirror] === old?.[mirror]
-    ? []
-    : [field.forbidden(path.key(mirror), 'may not remove or update mirror pod annotation')];
+  return Object.keys({ ...old, ...annotations })
+    .filter((key) => (key === mirror || key.startsWith(appArmorPrefix)) && annotations?.[key] !== old?.[key])
+    .map((key) => {
+      const change = old?.[key] === undefined ? 'add' : 'remove or update';
+      const name = key === mirror ? 'mirror pod annotation' : 'AppArmor annotations';
+      return field.forbidden(path.key(key), `may not ${change} ${name}`);
+    });
 }

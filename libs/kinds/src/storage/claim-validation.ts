@@ -58,7 +58,13 @@ function validateClaimUpdate(claim: Claim, old: Claim): FieldError[] {
       field.forbidden(spec.child('resources', 'requests', 'storage'), 'field can not be less than status.capacity'),
     );
   }
-  return [...errors, ...immutable(own.volumeMode, before.volumeMode, FieldPath.of('volumeMode'))];
+  errors.push(...immutable(own.volumeMode, before.volumeMode, FieldPath.of('volumeMode')));
+  const className = own.volumeAttributesClassName;
+  if (!className && className !== before.volumeAttributesClassName && old.status?.currentVolumeAttributesClassName) {
+    const text = `update to ${className === '' ? 'empty string' : 'nil'} is forbidden when status.currentVolumeAttributesClassName is not nil`;
+    errors.push(field.forbidden(spec.child('volumeAttributesClassName'), text));
+  }
+  return errors;
 }
 
 function isLess(size: string, other: string): boolean {

@@ -231,6 +231,10 @@ function validateCsiDriver({ spec: own }: DeepReadonly<CSIDriver>): FieldError[]
     const text = 'must be greater than or equal to 10 seconds';
     errors.push(field.invalid(spec.child('nodeAllocatableUpdatePeriodSeconds'), period, text));
   }
+  if (own.serviceAccountTokenInSecrets !== undefined && isUnset(own.tokenRequests)) {
+    const text = 'serviceAccountTokenInSecrets is set but no tokenRequests are specified';
+    errors.push(field.invalid(spec.child('serviceAccountTokenInSecrets'), own.serviceAccountTokenInSecrets, text));
+  }
   const policies = ['File', 'None', 'ReadWriteOnceWithFSType'];
   return [...errors, ...optionalOneOf(own.fsGroupPolicy, policies, spec.child('fsGroupPolicy'))];
 }

@@ -205,5 +205,9 @@ function validateVolumeUpdate(
     const text = 'field is immutable, except for updating from beta label to GA';
     errors.push(field.invalid('nodeAffinity', volume.spec?.nodeAffinity, text));
   }
+  if (old.spec?.volumeAttributesClassName !== undefined && volume.spec?.volumeAttributesClassName === undefined) {
+    const text = 'update from non-nil value to nil is forbidden';
+    errors.push(field.forbidden(spec.child('volumeAttributesClassName'), text));
+  }
   return errors;
 }
