@@ -114,6 +114,14 @@ items:
     });
   }, 60_000);
 
+  it('notes a field that works only on Nestor, and exits with 0', async () => {
+    const manifest = deployment('web', { securityContext: { capabilities: { add: ['CAP_NET_ADMIN'] } } });
+    expect(await nestor('check -f -', JSON.stringify(manifest))).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/:1: note: Nestor is more lenient .* prefix CAP_.*\nNo problems found/),
+    });
+  }, 60_000);
+
   it('validates the custom resources of several CRDs, and expects a controller to create its Secret', async () => {
     const crd = (kind: string, plural: string) => {
       const schema = { openAPIV3Schema: { type: 'object', properties: { size: { type: 'integer' } } } };

@@ -2,6 +2,7 @@ import { type Cause, diagnose, finding, type ObjectRef, refKey, refOf, type Snap
 import { gather } from '#diagnosis/gather';
 import { isObject, type KubernetesObject } from '#machinery';
 import { judge, type TargetCluster, withProvenSeverity } from './assumptions';
+import { findLeniencies, type Leniency } from './leniencies';
 import { type Location, type Manifest, type ManifestSet } from './manifests';
 import { type Applied, type SimulatedCluster, Simulation } from './simulation';
 
@@ -22,6 +23,7 @@ export interface CheckResult {
   readonly assumptions: readonly LocatedCause[];
   /** Custom resources without their CRD, whose fields nothing has validated. */
   readonly unchecked: readonly (ObjectRef & Location)[];
+  readonly leniencies: readonly Leniency[];
 }
 
 /** The cluster is idle when it is read, so the rules need not wait for a volume to be bound. */
@@ -61,6 +63,7 @@ export async function checkManifests(
     causes: [...rejected, ...found.filter((cause) => verdictOf(cause) === 'finding').map(withProvenSeverity)],
     assumptions: found.filter((cause) => verdictOf(cause) === 'assumption'),
     unchecked: applied.unchecked.map((manifest) => ({ ...refOf(manifest.object), ...manifest.locate() })),
+    leniencies: findLeniencies(applied.accepted),
   };
 }
 

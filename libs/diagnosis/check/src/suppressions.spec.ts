@@ -16,7 +16,7 @@ const cause = (id: CauseId, object: ObjectRef, affected: ObjectRef[] = []): Loca
 
 function run(causes: LocatedCause[], flags: string[], yaml = '') {
   const suppressions = readSuppressions(flags, parseManifests('a.yaml', yaml).manifests, 'shop');
-  const { report, unused } = suppress({ causes, assumptions: [], unchecked: [] }, suppressions);
+  const { report, unused } = suppress({ causes, assumptions: [], unchecked: [], leniencies: [] }, suppressions);
   return { ...report, unused };
 }
 
