@@ -35,6 +35,7 @@ export function localVolume(
       capacity: { storage: resources?.requests?.storage ?? '0' },
       claimRef: referenceTo(claim),
       local: { path: path.posix.join(directory, name) },
+      ...(storageClass.mountOptions && { mountOptions: [...storageClass.mountOptions] }),
       nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [affinity] }] } },
       persistentVolumeReclaimPolicy: policy,
       storageClassName: storageClassOf(claim),

@@ -49,7 +49,8 @@ export class LocalVolumes {
 
   private selectedNode({ metadata }: ClaimView): DeepReadonly<Node> {
     const name = metadata?.annotations?.[volumeAnnotations.selectedNode];
-    if (name === undefined) throw new Error('configuration error, no node was specified');
+    if (name === undefined)
+      throw new Error('no node was specified; the class needs volumeBindingMode: WaitForFirstConsumer');
     const node = this.nodes.get('', name);
     if (node === undefined) throw new Error(`node "${name}" not found`);
     return node;
