@@ -29,7 +29,11 @@ describe('the expansion of a volume', () => {
     await run.settled();
     const capacity = { storage: '2Gi' };
     expect(cluster.get(resources.persistentVolumes, 'disk')?.spec).toMatchObject({ capacity });
-    expect(cluster.get(resources.persistentVolumeClaims, 'default/data')?.status).toEqual({ phase: 'Bound', capacity });
+    expect(cluster.get(resources.persistentVolumeClaims, 'default/data')?.status).toEqual({
+      phase: 'Bound',
+      capacity,
+      allocatedResources: capacity,
+    });
     expect(cluster.events).toEqual([
       'Normal VolumeResizeSuccessful PersistentVolumeClaim/data: Resize volume succeeded',
     ]);

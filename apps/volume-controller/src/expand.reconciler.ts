@@ -40,7 +40,7 @@ export class ExpandReconciler implements Reconciler<PersistentVolumeClaim> {
     }
     // The node sets the condition again if the files still do not fit.
     const conditions = claim.status?.conditions && withoutCondition(claim.status, localPath.condition);
-    const next = { ...claim, status: { ...claim.status, capacity, conditions } };
+    const next = { ...claim, status: { ...claim.status, capacity, allocatedResources: capacity, conditions } };
     await client.update(resources.persistentVolumeClaims, next, { subresource: 'status' });
     this.localRecorder.event(claim, 'Normal', 'VolumeResizeSuccessful', 'Resize volume succeeded');
   }

@@ -42,6 +42,7 @@ describeWith([...needs], 'replicated volumes on three servers', () => {
       .catch((error: Error) => {
         throw new Error(`${error.message}\n${lab.servers.logs()}`);
       });
+    expect(await lab.sh('kubectl get pvc files -o jsonpath={.status.allocatedResources.storage}')).toBe('100Mi');
     await lab.inPod('files', `${fill}; rm /data/large`);
     const volume = 'replicatedvolume/$(kubectl get pvc files -o jsonpath={.spec.volumeName})';
     const patch = (json: string) =>

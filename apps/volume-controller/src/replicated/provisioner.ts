@@ -111,9 +111,10 @@ export class ReplicatedProvisioner {
     }
     const persistent = this.volumes.get('', metadata.name);
     if (persistent === undefined || status.copies[spec.primary]?.limitBytes !== spec.bytes) return;
-    const capacity = { storage };
+    // A request that was lowered during the expansion does not shrink the volume, and quotas must count all of it.
+    const capacity = { storage: bytes === spec.bytes ? storage : String(spec.bytes) };
     await this.binder.update(resources.persistentVolumes, { ...persistent, spec: { ...persistent.spec, capacity } });
-    const resized = { ...claim, status: { ...claim.status, capacity } };
+    const resized = { ...claim, status: { ...claim.status, capacity, allocatedResources: capacity } };
     await this.binder.update(resources.persistentVolumeClaims, resized, { subresource: 'status' });
     this.recorder.event(claim, 'Normal', 'VolumeResizeSuccessful', 'Resize volume succeeded');
   }
