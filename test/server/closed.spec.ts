@@ -108,6 +108,16 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'the ports of a server and a worker'
     expect(await lab.reaches(stranger, ips.split(' '))).toEqual([false, false]);
   });
 
+  it('respond to the health checks of a load balancer in both IP families', async () => {
+    const spec = { ipFamilyPolicy: 'RequireDualStack', externalTrafficPolicy: 'Local', healthCheckNodePort: 30_020 };
+    await apply(service('checked', 7020, spec));
+    for (const ip of ['10.0.0.22', '[fd00:1::2]'])
+      await eventually(async () =>
+        expect(await lab.sh(stranger, `curl -sS -m 2 -g http://${ip}:30020`)).toContain('"localEndpoints": 1'),
+      );
+    await lab.sh(server, 'kubectl delete service checked');
+  });
+
   it('are refused to a new Service, also in a dry run', async () => {
     await listen(server, '2222');
     const dryRun = (object: object) => apply(object, '--dry-run=server');

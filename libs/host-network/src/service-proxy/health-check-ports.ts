@@ -14,7 +14,10 @@ export class HealthCheckPorts {
   private readonly open = new Map<number, Open>();
   private isStopped = false;
 
-  constructor(private readonly logger: Logger) {}
+  constructor(
+    private readonly logger: Logger,
+    private readonly listenHost: string,
+  ) {}
 
   /** Opens and closes ports to match `checks`. Resolves to those that another process uses; every call retries them. */
   async update(checks: readonly HealthCheck[]): Promise<string[]> {
@@ -45,7 +48,7 @@ export class HealthCheckPorts {
     const server = http.createServer((_, response) => respond(response, one.check));
     const one: Open = { server, check };
     try {
-      await once(server.listen({ host: '0.0.0.0', port: check.port, exclusive: true }), 'listening');
+      await once(server.listen({ host: this.listenHost, port: check.port, exclusive: true }), 'listening');
     } catch (error) {
       this.logger.warn({ err: error, port: check.port }, 'a health check port cannot be opened');
       return false;

@@ -167,7 +167,7 @@ class NodeServiceProxy implements ServiceProxy {
       random,
       logger,
     });
-    this.healthPorts = new HealthCheckPorts(logger);
+    this.healthPorts = new HealthCheckPorts(logger, config.ipv6 === undefined ? '0.0.0.0' : '::');
     this.services = informers.informer(resources.services);
     this.slices = informers.informer(resources.endpointSlices);
     this.nodes = informers.informer(resources.nodes);
