@@ -115,6 +115,9 @@ describe('a cluster of simulated nodes', () => {
     const described = await kubectl(`describe pod ${pod}`);
     for (const event of ['Scheduled', 'Pulled', 'Created', 'Started'])
       expect(described).toMatch(new RegExp(`Normal +${event} `));
+    const node = await jsonpath(`get pod ${pod}`, '{.spec.nodeName}');
+    const started = `get events --field-selector reason=Started,involvedObject.name=${pod}`;
+    expect(await jsonpath(started, '{.items[0].source.host},{.items[0].reportingInstance}')).toBe(`${node},${node}`);
     expect(described).toMatch(/Controlled By: +ReplicaSet\/web-/);
     await eventually(async () =>
       expect(await kubectl('describe deployment web')).toMatch(/Normal +ScalingReplicaSet /),

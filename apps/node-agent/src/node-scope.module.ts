@@ -38,7 +38,7 @@ const providers: Provider[] = [
   fromScope(RANDOM, ({ random }) => random),
   fromScope(LOGGER, ({ logger, config }) => logger.child({ node: config.nodeName })),
   fromScope(REGISTRY, ({ metrics }) => metrics),
-  fromScope(RECORDER, (scope) => scope.recorder('kubelet')),
+  fromScope(RECORDER, (scope) => scope.recorder('kubelet', scope.config.nodeName)),
   fromScope(NETWORK_HOOKS, (scope) => scope),
   KubeletMetrics,
   {

@@ -7,8 +7,8 @@ import { EventWriter, type EventWriterOptions } from './event-writer';
 
 /** An `EventRecorder` that writes through the client, with an `EventWriter`. */
 export function createEventRecorder(options: EventWriterOptions): EventRecorder & { stop(): Promise<void> } {
-  const { client, clock, component } = options;
-  const correlator = new EventCorrelator(component, clock);
+  const { client, clock, component, host } = options;
+  const correlator = new EventCorrelator(component, clock, host);
   const writer = new EventWriter(options);
   return {
     event(about, type, reason, message, fieldPath) {

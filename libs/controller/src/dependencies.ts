@@ -12,8 +12,8 @@ export interface ControllerDependencies extends BaseDependencies {
   /** Shared by all controllers of the process. */
   readonly informers: InformerFactory;
   readonly elector: LeaderElector;
-  /** @param component the `source.component` of events, e.g. `deployment-controller` */
-  recorder(component: string): EventRecorder;
+  /** The arguments become the `source` of events, such as `kubelet` and the name of its node. */
+  recorder(component: string, host?: string): EventRecorder;
   /** @param component the `reportingController` of events, e.g. `default-scheduler` */
   actionRecorder(component: string): ActionRecorder;
   readonly metrics: Registry;

@@ -60,6 +60,7 @@ export class EventCorrelator {
   constructor(
     private readonly component: string,
     private readonly clock: Clock,
+    private readonly host?: string,
   ) {
     this.names = new EventNames(clock);
   }
@@ -110,14 +111,14 @@ export class EventCorrelator {
       involvedObject: about,
       reason,
       message: isSingle ? message : `(combined from similar events): ${message}`,
-      source: { component: this.component },
+      source: { component: this.component, host: this.host },
       firstTimestamp: written.firstTimestamp,
       lastTimestamp: time,
       count: written.count,
       type,
-      // client-go leaves it empty in combined events.
+      // client-go leaves these empty in combined events.
       reportingComponent: isSingle ? this.component : '',
-      reportingInstance: '',
+      reportingInstance: isSingle ? (this.host ?? '') : '',
     };
   }
 }

@@ -8,6 +8,8 @@ export interface EventWriterOptions extends BaseDependencies {
   readonly client: ObjectClient;
   /** The component that reports the events. */
   readonly component: string;
+  /** The node on which the component runs. */
+  readonly host?: string | undefined;
   /** How many events may wait to be written. Further ones are dropped. Default 30,000. */
   readonly queueLimit?: number;
   /** Limits concurrent writes across the recorders that share it. Default: this recorder has its own. */

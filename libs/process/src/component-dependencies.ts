@@ -94,7 +94,7 @@ export class ComponentDependencies {
       client: clients.as(user, agent),
       informers,
       elector: elector(),
-      recorder: (component) => this.recorder(user, agent, component),
+      recorder: (component, host) => this.recorder(user, agent, component, host),
       actionRecorder: (component) => this.actionRecorder(user, agent, component),
       clock,
       random,
@@ -138,9 +138,11 @@ export class ComponentDependencies {
     await Promise.all(recorders.map((recorder) => recorder.stop()));
   }
 
-  private recorder(user: string, agent: string, component: string): EventRecorder {
-    const key = `${user} ${component}`;
-    return getOrCreate(this.recorders, key, () => createEventRecorder(this.writerOptions(user, agent, component)));
+  private recorder(user: string, agent: string, component: string, host?: string): EventRecorder {
+    const key = `${user} ${component} ${host}`;
+    return getOrCreate(this.recorders, key, () =>
+      createEventRecorder({ ...this.writerOptions(user, agent, component), host }),
+    );
   }
 
   private actionRecorder(user: string, agent: string, component: string): ActionRecorder {
