@@ -20,6 +20,8 @@ const ttlSeconds = scaleTimeout(15);
  */
 export class LiveGateways {
   private lease: bigint | undefined;
+  /** Differs from `lease` until the key has been written. */
+  private leaseOfKey: bigint | undefined;
 
   constructor(
     private readonly store: KeyValueStore,
@@ -30,11 +32,13 @@ export class LiveGateways {
   /** Keeps this gateway listed for another `ttlSeconds`. Rejects with `StoreError`. */
   async renew(): Promise<void> {
     if (this.own === undefined) return;
-    if (this.lease !== undefined && (await this.keepAlive(this.lease))) return;
-    const { id } = await this.store.leaseGrant(ttlSeconds);
-    this.lease = id;
+    if (this.lease === undefined || !(await this.keepAlive(this.lease)))
+      this.lease = (await this.store.leaseGrant(ttlSeconds)).id;
+    const { lease } = this;
+    if (this.leaseOfKey === lease) return;
     const { address, port } = this.own;
-    await this.store.put({ key: `${prefix}${address}:${port}`, value: Buffer.from(address), lease: id });
+    await this.store.put({ key: `${prefix}${address}:${port}`, value: Buffer.from(address), lease });
+    this.leaseOfKey = lease;
   }
 
   /** The live gateways, ordered by port, then address. */
