@@ -38,6 +38,7 @@ const PARTS = {
   servers: under('server/', 'standalone/simulation/'),
   processes: under('processes/cluster/', 'engine/network/'),
   store: under('processes/store/', 'processes/chaos/', 'processes/bus/'),
+  simulation: under('standalone/control-plane/'),
   explore: under('standalone/test-kit/'),
   virtual: under('virtual/two-machines'),
   arm: under('virtual/arm'),

@@ -25,6 +25,7 @@ jobs:
             sequences,
             endurance,
             explore,
+            simulation,
             virtual,
             arm,
             hosts,

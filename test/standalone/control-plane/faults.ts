@@ -1,0 +1,168 @@
+import { type Resource, resources } from '#api';
+import { type KubernetesObject, systemClock, waitAtMost } from '#machinery';
+import { type Random } from '#testing';
+import { type Ledger } from './checks/ledger';
+import { type Cluster, type Daemon } from './cluster';
+import { type Host } from './stand-ins/host';
+import { sleep } from './world/kernel';
+import { type Loss, type Obstacle } from './world/network';
+
+interface Fault {
+  readonly target: string;
+  readonly end?: () => void;
+}
+
+/** Starts faults, which may overlap, and ends them. */
+export class Faults {
+  private readonly active = new Set<() => void>();
+
+  private readonly kinds: Readonly<Record<string, () => Fault>> = {
+    kill: () => {
+      const daemon = this.pickDaemon();
+      daemon.process?.kill();
+      return { target: daemon.name, end: () => daemon.start() };
+    },
+    restart: () => {
+      const daemon = this.pickDaemon();
+      daemon.terminate();
+      return { target: daemon.name };
+    },
+    pause: () => {
+      const { name, process } = this.pickDaemon();
+      process?.pause();
+      return { target: name, end: () => process?.resume() };
+    },
+    'power failure': () => this.cutPower(this.random.chance(0.2) ? this.cluster.hosts : [this.pickDaemon().host]),
+    partition: () => {
+      const side = new Set(
+        [this.pickDaemon().host, ...this.random.subset(this.cluster.hosts, 0.2)].map((one) => one.name),
+      );
+      const isOneWay = this.random.chance(0.3);
+      const { machine: users } = this.cluster.kernel.director;
+      return this.obstruct(
+        `${[...side].join()}${isOneWay ? ' (inbound)' : ''}`,
+        ({ machine: from }, { machine: to }) => {
+          // Users reach both sides, so that they would see stale data.
+          const crosses = from !== users && to !== users && side.has(from.name) !== side.has(to.name);
+          return crosses && (!isOneWay || side.has(to.name)) ? Infinity : 0;
+        },
+      );
+    },
+    'broken link': () => {
+      const peers = this.cluster.daemonsOf(this.random.one(['store', 'nats'] as const));
+      const ends = this.random.shuffled(peers.map(({ name }) => name)).slice(0, 2);
+      return this.obstruct(ends.join(), (from, to) =>
+        ends.includes(from.name) && ends.includes(to.name) ? Infinity : 0,
+      );
+    },
+    'slow network': () => {
+      const { name } = this.pickDaemon();
+      const ms = this.random.one([30, 300, 1_500]);
+      return this.obstruct(`${name} (${ms} ms)`, (_, to) => (to.name === name ? ms * this.random.next() : 0));
+    },
+    'slow disk': () => {
+      const { host } = this.random.one(this.cluster.daemonsOf('store'));
+      host.diskLatencyMs = this.random.one([30, 300, 2_000]);
+      return { target: host.name, end: () => (host.diskLatencyMs = 2) };
+    },
+    'reset connections': () => {
+      const { name, process } = this.pickDaemon();
+      for (const connection of this.cluster.network.connections) if (connection.owner === process) connection.reset();
+      return { target: name };
+    },
+    'clock skew': () => {
+      const { host } = this.pickDaemon();
+      host.wallOffsetMs = this.random.one([-1, 1]) * this.random.one([700, 20_000, 120_000]);
+      return { target: `${host.name} (${host.wallOffsetMs} ms)`, end: () => (host.wallOffsetMs = 0) };
+    },
+    'drop API responses': () => this.lose('API response'),
+    'drop store responses': () => this.lose('store response'),
+    'drop events': () => this.lose('bus event'),
+    'drop Raft messages': () => this.lose('raft message'),
+    compaction: () => {
+      this.compact();
+      return { target: `revision ${this.ledger.revision}` };
+    },
+  };
+
+  /** @param compact discards the store's whole history */
+  constructor(
+    private readonly cluster: Cluster,
+    private readonly ledger: Ledger,
+    private readonly random: Random,
+    private readonly compact: () => void,
+  ) {}
+
+  /** Resolves when all faults have ended. Each run leaves out some kinds, so that the others meet more often (swarm testing). */
+  async injectUntil(endMs: number): Promise<void> {
+    const { random } = this;
+    const kinds = random.shuffled(Object.keys(this.kinds)).slice(random.below(10));
+    const longestGapMs = random.one([2_000, 4_000, 8_000]);
+    while (this.cluster.kernel.now < endMs) {
+      if (random.chance(0.5)) await this.waitForWrite();
+      this.inject(random.one(kinds));
+      await sleep(random.below(longestGapMs));
+    }
+    for (const end of this.active) end();
+  }
+
+  private inject(kind: string): void {
+    const { kernel } = this.cluster;
+    const fault = this.kinds[kind]!();
+    kernel.count(`fault: ${kind}`);
+    kernel.trace(() => `fault ${kind}: ${fault.target}`);
+    if (fault.end === undefined) return;
+    const end = (): void => {
+      if (!this.active.delete(end)) return;
+      kernel.trace(() => `fault ended: ${kind}: ${fault.target}`);
+      fault.end?.();
+    };
+    this.active.add(end);
+    kernel.director.after(this.random.below(this.random.one([2_000, 15_000, 35_000])), end);
+  }
+
+  /** The worst moment for a fault is between a write and its response. */
+  private async waitForWrite(): Promise<void> {
+    const { pods, jobs, services, nodes } = resources;
+    const resource = this.random.one<Resource<KubernetesObject>>([pods, pods, jobs, services, nodes]);
+    let stop!: () => void;
+    const written = new Promise<void>((resolve) => {
+      stop = this.ledger.onChange(resource, () => this.cluster.kernel.director.after(0, resolve));
+    });
+    await waitAtMost(systemClock, 2_000, written);
+    stop();
+  }
+
+  private pickDaemon(): Daemon {
+    const program = this.random.one(['store', 'nats', 'gateway', 'controllers', 'agent'] as const);
+    const daemons = this.cluster.daemonsOf(program);
+    // The loss of a standby shows little.
+    const lease = this.ledger.list(resources.leases).find(({ metadata }) => metadata.name === 'job-controller');
+    const leader = daemons.find(({ host }) => lease?.spec?.holderIdentity?.startsWith(host.name));
+    return leader !== undefined && this.random.chance(0.5) ? leader : this.random.one(daemons);
+  }
+
+  private cutPower(hosts: readonly Host[]): Fault {
+    const daemons = this.cluster.daemons.filter(({ host }) => hosts.includes(host));
+    for (const host of hosts) host.losePower();
+    for (const { process } of daemons) process?.kill();
+    const end = (): void => {
+      for (const host of hosts) host.isOn = true;
+      for (const daemon of daemons) daemon.start();
+    };
+    return { target: hosts.map(({ name }) => name).join(), end };
+  }
+
+  private obstruct(target: string, obstacle: Obstacle): Fault {
+    const { obstacles } = this.cluster.network;
+    obstacles.add(obstacle);
+    return { target, end: () => obstacles.delete(obstacle) };
+  }
+
+  private lose(what: Loss): Fault {
+    const { losses } = this.cluster.network;
+    const percent = this.random.one([2, 10, 40]);
+    losses.set(what, percent / 100);
+    return { target: `${percent} %`, end: () => losses.delete(what) };
+  }
+}
