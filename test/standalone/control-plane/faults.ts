@@ -2,13 +2,14 @@ import { type Resource, resources } from '#api';
 import { type KubernetesObject, systemClock, waitAtMost } from '#machinery';
 import { type Random } from '#testing';
 import { type Ledger } from './checks/ledger';
-import { type Cluster, type Daemon } from './cluster';
+import { type Cluster, type Daemon, type Program } from './cluster';
 import { type Host } from './stand-ins/host';
 import { sleep } from './world/kernel';
 import { type Loss, type Obstacle } from './world/network';
 
 interface Fault {
   readonly target: string;
+  readonly leastMs?: number;
   readonly end?: () => void;
 }
 
@@ -48,6 +49,10 @@ export class Faults {
         },
       );
     },
+    'isolated member': () => this.isolate(this.pickDaemon('store'), '/store'),
+    'isolated controllers': () => this.isolate(this.pickDaemon('controllers'), '/nats'),
+    // Long enough for the eviction of its pods.
+    'isolated agent': () => ({ ...this.isolate(this.pickDaemon('agent'), '/nats'), leastMs: 20_000 }),
     'broken link': () => {
       const peers = this.cluster.daemonsOf(this.random.one(['store', 'nats'] as const));
       const ends = this.random.shuffled(peers.map(({ name }) => name)).slice(0, 2);
@@ -118,7 +123,7 @@ export class Faults {
       fault.end?.();
     };
     this.active.add(end);
-    kernel.director.after(this.random.below(this.random.one([2_000, 15_000, 35_000])), end);
+    kernel.director.after((fault.leastMs ?? 0) + this.random.below(this.random.one([2_000, 15_000, 35_000])), end);
   }
 
   /** The worst moment for a fault is between a write and its response. */
@@ -133,12 +138,12 @@ export class Faults {
     stop();
   }
 
-  private pickDaemon(): Daemon {
-    const program = this.random.one(['store', 'nats', 'gateway', 'controllers', 'agent'] as const);
+  private pickDaemon(program = this.random.one<Program>(['store', 'nats', 'gateway', 'controllers', 'agent'])): Daemon {
     const daemons = this.cluster.daemonsOf(program);
     // The loss of a standby shows little.
     const lease = this.ledger.list(resources.leases).find(({ metadata }) => metadata.name === 'job-controller');
-    const leader = daemons.find(({ host }) => lease?.spec?.holderIdentity?.startsWith(host.name));
+    const holder = program === 'store' ? this.ledger.firstWriter : lease?.spec?.holderIdentity;
+    const leader = daemons.find(({ host }) => holder?.startsWith(host.name));
     return leader !== undefined && this.random.chance(0.5) ? leader : this.random.one(daemons);
   }
 
@@ -151,6 +156,12 @@ export class Faults {
       for (const daemon of daemons) daemon.start();
     };
     return { target: hosts.map(({ name }) => name).join(), end };
+  }
+
+  /** Cuts a process off from all whose names end with `peers`. */
+  private isolate({ name }: Daemon, peers: string): Fault {
+    const isCut = (one: string, other: string): boolean => one === name && other.endsWith(peers);
+    return this.obstruct(name, (from, to) => (isCut(from.name, to.name) || isCut(to.name, from.name) ? Infinity : 0));
   }
 
   private obstruct(target: string, obstacle: Obstacle): Fault {

@@ -53,8 +53,9 @@ class Scenario {
   /** One for each gateway. */
   private readonly clients: ObjectClient[];
   private readonly stores = new Map<Process, DiskStore>();
-  /** The last write, or attempt to write, that an idle cluster would not make. */
-  private lastActivity = { atMs: 0, describe: () => 'the start' };
+  /** The last few writes, or attempts to write, that an idle cluster would not make. */
+  private activities: (() => string)[] = [];
+  private activeAtMs = 0;
 
   constructor(
     private readonly kernel: Kernel,
@@ -115,7 +116,9 @@ class Scenario {
       (client) => reads.list(client, random.one(listed)),
       (client) => reads.listCached(client, random.one(listed)),
     ];
-    const changes = random.shuffled(new Workload(random.fork(), ledger).actions).slice(random.below(6));
+    const workload = new Workload(random.fork(), ledger);
+    await workload.begin(random.one(this.clients)).catch(ignoreApiError);
+    const changes = random.shuffled(workload.actions).slice(random.below(6));
     await Promise.all([
       this.actUntil(endMs, probes, 1_000),
       this.actUntil(endMs, changes, 3_000),
@@ -150,11 +153,14 @@ class Scenario {
     for (;;) {
       await sleep(2_000);
       const work = await listUnfinishedWork(ledger, this.cluster.hosts, this.cluster.gateways);
-      if (work.length === 0 && kernel.now - this.lastActivity.atMs >= QUIET_MS) break;
+      if (work.length === 0 && kernel.now - this.activeAtMs >= QUIET_MS) break;
       if (work.length > 0) doneSince = kernel.now;
       if (work.length > 0 && kernel.now > deadline) kernel.fail('converges', work.join('\n'));
       if (kernel.now - doneSince > QUIET_LIMIT_MS)
-        kernel.fail('falls-quiet', `all work is done, but writes go on: ${this.lastActivity.describe()}`);
+        kernel.fail(
+          'falls-quiet',
+          `all work is done, but writes go on:\n${this.activities.map((describe) => describe()).join('\n')}`,
+        );
     }
     const { revision } = ledger;
     await sleep(3_000);
@@ -206,7 +212,8 @@ class Scenario {
   }
 
   private noteActivity(describe: () => string): void {
-    this.lastActivity = { atMs: this.kernel.now, describe };
+    this.activities = [...this.activities.slice(-4), describe];
+    this.activeAtMs = this.kernel.now;
   }
 }
 

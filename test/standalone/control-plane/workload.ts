@@ -36,6 +36,11 @@ export class Workload {
     (client) => this.changeNamespace(client),
   ];
 
+  /** Gives the first faults pods with identities to work on. */
+  begin(client: ObjectClient): Promise<unknown> {
+    return this.applySet(client, statefulSets, 'parallel', { replicas: 3, podManagementPolicy: 'Parallel' });
+  }
+
   private apply(client: ObjectClient, resource: Resource<KubernetesObject>, name: string, spec: object) {
     const { group, version, kind } = resource;
     const metadata = { namespace: this.random.chance(0.2) ? 'team' : 'default', name };

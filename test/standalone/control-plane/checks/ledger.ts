@@ -20,6 +20,8 @@ export interface Change<T extends KubernetesObject = KubernetesObject> {
 export class Ledger {
   /** An empty store has revision 1. */
   revision = 1;
+  /** The member that was the first to apply the last write. That is nearly always Raft's leader. */
+  firstWriter: string | undefined;
   private readonly all = createHash('sha256');
   private readonly digests = new Map<number, string>();
   /** By the prefix of the resource, and then by key. */
@@ -86,6 +88,7 @@ export class Ledger {
       return this.kernel.fail('members-agree', `${runningProcess().name} has another write at revision ${revision}`);
     }
     this.revision = revision;
+    this.firstWriter = runningProcess().name;
     this.digests.set(revision, digest);
     this.all.update(`${this.kernel.now} ${revision} ${digest}\n`);
     const changes = events.flatMap(({ type, kv }) => this.apply(kv.key, type === 'put' ? kv.value : undefined) ?? []);
