@@ -50,6 +50,13 @@ export const mistakes: Readonly<Record<string, Mistake>> = {
     wrong: 'lease === undefined',
     breaks: ['one-leader'],
   },
+  // A gateway does not let clients subscribe to the heartbeats of an idle cluster.
+  'subject-not-granted': {
+    file: 'apps/gateway/src/api/non-resource/bus-credentials.ts',
+    right: 'idleSubject, ...new Set(streams)',
+    wrong: '...new Set(streams)',
+    breaks: ['bus-permissions'],
+  },
   // An informer that lists again after a compaction keeps deleted objects.
   'relist-keeps-deleted': {
     file: 'libs/controller/src/object-cache.ts',
