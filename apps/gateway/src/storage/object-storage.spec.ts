@@ -1,6 +1,6 @@
 import { StoreError } from '#store';
 import { type Harness, configMap, configMaps, startHarness } from '../testing/harness';
-import { guard } from './object-storage';
+import { guard, ObjectStorage } from './object-storage';
 
 describe('writes to the store', () => {
   let harness: Harness;
@@ -28,6 +28,19 @@ describe('writes to the store', () => {
     const { kvs } = await harness.store.range({ key: '/registry/core/events/default/gone' });
     await harness.store.leaseRevoke(kvs[0]?.lease ?? 0n);
     expect((await harness.call('GET', `${events}/gone`)).status).toBe(404);
+  });
+
+  it('remove a deleted pod that the cache does not have yet', async () => {
+    const pods = '/api/v1/namespaces/default/pods';
+    await harness.call('POST', '/api/v1/namespaces/default/serviceaccounts', {
+      body: { metadata: { name: 'default' } },
+    });
+    const body = { metadata: { name: 'late' }, spec: { containers: [{ name: 'main', image: 'web' }] } };
+    expect((await harness.call('POST', pods, { body })).status).toBe(201);
+    const cached = jest.spyOn(ObjectStorage.prototype, 'cached').mockReturnValue(undefined);
+    const deletion = await harness.call('DELETE', `${pods}/late`).finally(() => cached.mockRestore());
+    expect(deletion.status).toBe(200);
+    expect((await harness.call('GET', `${pods}/late`)).status).toBe(404);
   });
 
   it("return the store's error for objects that are too large", async () => {

@@ -110,7 +110,14 @@ export class ObjectStorage {
         current = latest;
         continue;
       }
-      if (decision.type === 'keep') return { object: current };
+      if (decision.type === 'keep') {
+        // Without a transaction, nothing else would reveal an outdated cache.
+        const latest = isCurrent ? current : await this.read(key);
+        if (latest?.revision === current?.revision) return { object: current };
+        current = latest;
+        isCurrent = true;
+        continue;
+      }
       const value = decision.type === 'put' ? encodeForStore(decision.object, buffer) : undefined;
       if (
         decision.type === 'put' &&

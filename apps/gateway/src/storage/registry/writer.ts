@@ -234,6 +234,7 @@ export class Writer {
     let dryRun: VersionedObject | undefined;
     const decide = async (stored: VersionedObject | undefined): Promise<Decision> => {
       removed = again = false;
+      dryRun = undefined;
       if (stored === undefined) throw notFound(resource.groupResource, name);
       const { object } = await resource.read(stored);
       checkPreconditions(resource, object, options);
