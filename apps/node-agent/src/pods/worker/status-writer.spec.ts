@@ -25,4 +25,21 @@ describe('StatusWriter', () => {
 
     expect(written).toEqual(['first Running', 'second Running']);
   });
+
+  it('restores a status that another client has changed before the response to its own write arrived', async () => {
+    const clock = new FakeClock();
+    const responses: ((pod: object) => void)[] = [];
+    const patch = () => new Promise((resolve) => responses.push(resolve));
+    const writer = new StatusWriter({ patch } as unknown as ObjectClient, clock, () => 0, silentLogger());
+    const ready = (status: string) => ({ conditions: [{ type: 'Ready', status }] });
+    writer.set({ metadata: { uid: '1', resourceVersion: '1' } }, ready('True'));
+    await clock.advance(5);
+
+    writer.observe({ metadata: { uid: '1', resourceVersion: '3' }, status: ready('False') });
+    responses[0]?.({ metadata: { resourceVersion: '2' } });
+    await clock.advance(0);
+    await clock.advance(5);
+
+    expect(responses).toHaveLength(2);
+  });
 });

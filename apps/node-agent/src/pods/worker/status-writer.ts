@@ -13,6 +13,8 @@ interface Entry {
   /** The status in the API, as far as known, and its resource version. */
   written: DeepReadonly<PodStatus> | undefined;
   version: number;
+  /** The latest pod from the API. It may arrive before the response to an earlier write. */
+  observed?: PodObject;
   isQueued: boolean;
   isWriting: boolean;
   failures: number;
@@ -80,7 +82,9 @@ export class StatusWriter implements OnModuleDestroy {
    */
   observe(pod: PodObject): void {
     const entry = this.entries.get(uidOf(pod));
-    if (entry === undefined || entry.isQueued || entry.isWriting || versionOf(pod) <= entry.version) return;
+    if (entry === undefined) return;
+    entry.observed = pod;
+    if (entry.isQueued || entry.isWriting || versionOf(pod) <= entry.version) return;
     entry.written = pod.status;
     entry.version = versionOf(pod);
     this.enqueue(entry);
@@ -159,6 +163,7 @@ export class StatusWriter implements OnModuleDestroy {
     }
     entry.isWriting = false;
     if (entry.wanted !== wanted) this.enqueue(entry);
+    if (entry.observed !== undefined) this.observe(entry.observed);
     if (!entry.isQueued) settle(entry, true);
   }
 
