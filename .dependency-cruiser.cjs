@@ -90,7 +90,8 @@ module.exports = {
       comment:
         "A lib's index.ts is its whole public surface. Contract suites and fixtures are for the tests of others, too.",
       severity: 'error',
-      from: { path: '^(libs/([^/]+)|apps/([^/]+)|test)/' },
+      // The simulation replaces the modules that do I/O, so that the product needs no seams for it.
+      from: { path: '^(libs/([^/]+)|apps/([^/]+)|test)/', pathNot: '^test/standalone/control-plane/' },
       to: { path: '^libs/[^/]+/([^/]+/|)src/', pathNot: '^$1/|[.](contract|fixture)[.]ts$' },
     },
     {
