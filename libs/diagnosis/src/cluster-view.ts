@@ -1,4 +1,4 @@
-import { appendTo, type Labels } from '#machinery';
+import { appendTo, type Labels, findCondition } from '#machinery';
 import { refKey, refOf } from './cause';
 import { type AnyObject, type Kind, neededResources, type Of, type Snapshot, type TlsCertificate } from './snapshot';
 
@@ -128,4 +128,9 @@ export class ClusterView {
   isOlderThan(time: string | undefined, seconds: number): boolean {
     return this.now - Date.parse(time ?? '') >= seconds * 1000;
   }
+}
+
+/** Whether the node of the pod has stopped reporting. False if the snapshot lacks the node. */
+export function isOnLostNode(view: ClusterView, pod: Of<'Pod'>): boolean {
+  return findCondition(view.find('Node', '', pod.spec?.nodeName ?? '')?.status, 'Ready')?.status === 'Unknown';
 }

@@ -252,6 +252,107 @@ it.each([
   expect(idsIn([ready])).toEqual(ids);
 });
 
+describe('a pod that is still there after its grace period', () => {
+  const claim = { name: 'data', persistentVolumeClaim: { claimName: 'data' } };
+
+  it.each([
+    ['StatefulSet', 'Unknown', [], ['node-not-ready', 'statefulset-pod-stranded']],
+    ['StatefulSet', 'Unknown', [claim], ['node-not-ready']],
+    ['StatefulSet', 'True', [], ['pod-not-deleted']],
+    ['ReplicaSet', 'Unknown', [], ['node-not-ready']],
+  ])('of a %s, on a node with Ready=%s, with the volumes %j', (kind, status, volumes, ids) => {
+    const { metadata, spec, ...rest } = pod(runningFor(90));
+    const ownerReferences = [{ apiVersion: 'apps/v1', kind, name: 'web', uid: '1', controller: true }];
+    const evicted = {
+      ...rest,
+      metadata: { ...metadata, ownerReferences, deletionTimestamp: ago(70) },
+      spec: { ...spec, volumes },
+    };
+    expect(idsIn([evicted, node(status)])).toEqual(ids);
+  });
+});
+
+describe('an add-on with webhooks and an aggregated API', () => {
+  const service = { namespace: 'shop', name: 'web' };
+  const metadata = { name: 'add-on', creationTimestamp: ago(999) };
+  const webhooks = ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration'].map((kind) => ({
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind,
+    metadata,
+    webhooks: [{ name: 'check.example.com', clientConfig: { service } }],
+  }));
+
+  it('has the lost node of its pod as the only cause', () => {
+    const labels = { app: 'web' };
+    const conditions = [{ type: 'Available', status: 'False', lastTransitionTime: ago(90) }];
+    const objects = [
+      ...webhooks,
+      {
+        apiVersion: 'apiregistration.k8s.io/v1',
+        kind: 'APIService',
+        metadata,
+        spec: { service },
+        status: { conditions },
+      },
+      { apiVersion: 'v1', kind: 'Service', metadata: service, spec: { selector: labels } },
+      { ...pod(runningFor(90)), metadata: { ...service, labels } },
+      node('Unknown'),
+    ];
+    const causes = causesIn(objects);
+    expect(causes.map(({ id }) => id)).toEqual(['node-not-ready']);
+    expect(causes[0]?.affected.filter(({ name }) => name === 'add-on')).toHaveLength(3);
+  });
+
+  it('has a cause in each webhook configuration that it left behind, although their names are equal', () => {
+    expect(idsIn(webhooks)).toEqual(['webhook-unavailable', 'webhook-unavailable']);
+  });
+});
+
+it.each([
+  [[{ type: 'Ready', status: 'False', message: 'no issuer' }], ['resource-not-ready']],
+  [[null, { type: 'Ready', status: 'False', message: 7, lastTransitionTime: {} }], ['resource-not-ready']],
+  [
+    [
+      { type: 'Ready', status: 'True' },
+      { type: 'Paused', status: 'False' },
+    ],
+    [],
+  ],
+  [{ Ready: 'False' }, []],
+])('judges a custom resource with the conditions %j', (conditions, ids) => {
+  const widget = { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'one' }, status: { conditions } };
+  expect(idsIn([widget])).toEqual(ids);
+});
+
+it.each([
+  ['Unknown', 0],
+  ['False', 1],
+])('asks a node with Ready=%s for %d logs', (status, count) => {
+  expect(wantedLogs({ objects: [pod(crashing), node(status)], listed: neededResources, now })).toHaveLength(count);
+});
+
+it.each([
+  ['db', 'operator-service-empty'],
+  ['other', 'selector-matches-nothing'],
+])('explains the Service of Database db that selects no pod, beside a pod of Database %s', (owner, id) => {
+  const ownedBy = (name: string) => ({
+    namespace: 'shop',
+    name: 'web',
+    ownerReferences: [{ apiVersion: 'example.com/v1', kind: 'Database', name, uid: name, controller: true }],
+  });
+  const replica = {
+    ...pod({ ...runningFor(90), ready: true }),
+    metadata: { ...ownedBy(owner), labels: { role: 'replica' } },
+  };
+  const service = {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: ownedBy('db'),
+    spec: { selector: { role: 'primary' } },
+  };
+  expect(idsIn([replica, service])).toEqual([id]);
+});
+
 it('reports only the node when the pods on it fail', () => {
   expect(causesIn([pod(crashing), node('Unknown')])).toMatchObject([
     { id: 'node-not-ready', affected: [{ name: 'web' }] },

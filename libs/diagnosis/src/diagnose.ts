@@ -4,7 +4,7 @@ import { type Context, contextOf, type Finding } from './finding';
 import { rootCauses } from './root-causes';
 import { autoscalerFindings } from './rules/autoscalers';
 import { deletionFindings } from './rules/deletions';
-import { extensionFindings } from './rules/extensions';
+import { customResourceFindings, extensionFindings } from './rules/extensions';
 import { listenerFindings } from './rules/listeners';
 import { policyFindings } from './rules/network-policies';
 import { nodeFindings } from './rules/nodes';
@@ -30,6 +30,7 @@ const rules: readonly ((context: Context) => Iterable<Finding>)[] = [
   autoscalerFindings,
   rbacFindings,
   extensionFindings,
+  customResourceFindings,
   deletionFindings,
 ];
 

@@ -77,8 +77,9 @@ function rootOf(group: Group): Group {
 }
 
 /** A mere warning about an object explains a failure only if the warning is in the object that the failure points to. */
-function explains(cause: Finding, { symptomOf, severity }: Finding): boolean {
-  if (cause.isOnlySymptom) return false;
+function explains({ finding: cause, mergedInto }: Group, { symptomOf, severity }: Finding): boolean {
+  // A mere symptom passes on its own cause: a lost node explains its pod, and so the webhook that the pod serves.
+  if (cause.isOnlySymptom) return mergedInto !== undefined && cause.severity !== 'warning';
   return (
     cause.severity !== 'warning' ||
     severity === 'warning' ||
@@ -90,12 +91,13 @@ function explains(cause: Finding, { symptomOf, severity }: Finding): boolean {
 function mergeSymptoms(groups: readonly Group[]): void {
   const byObject = new Map<string, Group[]>();
   for (const group of groups) for (const key of group.concerned.keys()) appendTo(byObject, key, group);
-  for (const symptom of groups) {
+  const mereSymptoms = groups.filter(({ finding }) => finding.isOnlySymptom);
+  for (const symptom of new Set([...mereSymptoms, ...groups])) {
     const { symptomOf, severity } = symptom.finding;
     if (symptomOf === undefined) continue;
     const explanation = byObject
       .get(refKey(symptomOf))
-      ?.find((other) => rootOf(other) !== symptom && explains(other.finding, symptom.finding));
+      ?.find((other) => rootOf(other) !== symptom && explains(other, symptom.finding));
     if (explanation === undefined) continue;
     const root = rootOf(explanation);
     symptom.mergedInto = root;

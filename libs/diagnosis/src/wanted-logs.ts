@@ -1,5 +1,5 @@
 import { isPodReady } from '#pods';
-import { nameOf, namespaceOf } from './cluster-view';
+import { isOnLostNode, nameOf, namespaceOf } from './cluster-view';
 import { type Context, contextOf } from './finding';
 import { type LogRequest, type Of, type Snapshot } from './snapshot';
 import { byAge } from './workloads';
@@ -31,11 +31,12 @@ function readyContainers({ workloads }: Context): LogRequest[] {
 }
 
 /** One for each failing container of a workload, failed ones first. */
-function failingContainers({ workloads }: Context): LogRequest[] {
+function failingContainers({ view, workloads }: Context): LogRequest[] {
   const wanted: (LogRequest & { hasFailed: boolean })[] = [];
   for (const { namespace, pods } of workloads.all) {
     const byContainer = new Map<string, (typeof wanted)[number]>();
     for (const pod of pods.filter(isTroubled).sort(byAge)) {
+      if (isOnLostNode(view, pod)) continue;
       const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
       for (const { name, ready, state, lastState, restartCount } of [...initContainerStatuses, ...containerStatuses]) {
         const hasFailed = Boolean(state?.terminated?.exitCode) || restartCount > 0;

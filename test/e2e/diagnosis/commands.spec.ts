@@ -60,6 +60,23 @@ describe('nestor why', () => {
     }
   });
 
+  it('quotes the condition of a custom resource that is not ready', async () => {
+    const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+    const spec = {
+      group: 'example.com',
+      scope: 'Namespaced',
+      names: { kind: 'Widget', plural: 'widgets' },
+      versions: [{ name: 'v1', served: true, storage: true, schema }],
+    };
+    const conditions = [{ type: 'Ready', status: 'False', reason: 'NoIssuer', message: 'the issuer is missing' }];
+    await cluster.apply([
+      object('apiextensions.k8s.io/v1', 'CustomResourceDefinition', 'widgets.example.com', { spec }),
+      object('example.com/v1', 'Widget', 'one', { status: { conditions } }),
+    ]);
+    const { code, stdout } = await why('widget/one');
+    expect([code, stdout]).toEqual([1, expect.stringContaining('NoIssuer: the issuer is missing')]);
+  });
+
   it('exits with 2 for a misspelled name', async () => {
     expect(await why('deploy/wbe')).toMatchObject({ code: 2, stderr: expect.stringContaining('did you mean "web"?') });
   });

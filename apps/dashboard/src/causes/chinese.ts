@@ -360,6 +360,10 @@ export const chinese: Catalogue = {
       summary: 'Service 没有就绪的端点。',
       nextStep: '请扩容其工作负载。没有选择器的 Service 需要 EndpointSlice。',
     },
+    'operator-service-empty': {
+      summary: 'Service 没有端点：{owner} 的 Operator 没有给任何 Pod 加上标签 {selector}。',
+      nextStep: '故障转移期间这是正常现象。如果持续存在，请查看 {owner} 的状态及其 Operator 的日志。',
+    },
     'pods-starting': {
       summary: '该 Service 的 Pod 仍在启动。',
       nextStep: '请在探针允许的时间过后再次查询。',
@@ -861,9 +865,17 @@ export const chinese: Catalogue = {
       summary: 'StatefulSet 已有新模板，但仍在等待旧模板的故障 Pod“{pod}”。',
       nextStep: '请运行：kubectl delete pod {pod} -n {namespace}',
     },
+    'statefulset-pod-stranded': {
+      summary: 'StatefulSet 不会替换 Pod“{pod}”，因为失联的节点 {node} 可能仍在运行它。',
+      nextStep: '请启动该机器；或者确认它已关机，然后运行：kubectl delete pod {pod} -n {namespace} --force',
+    },
     'rollout-stuck': {
       summary: '发布已超过其进度期限。',
       nextStep: '请检查其 Pod，或回滚：kubectl rollout undo deployment/{name} -n {namespace}',
+    },
+    'resource-not-ready': {
+      summary: '该 {kind} 的控制器报告它尚未就绪。',
+      nextStep: '请用 kubectl describe 查看它的状态和事件，并查看其控制器的日志。',
     },
     'budget-blocks-drain': {
       summary: 'PodDisruptionBudget 不允许任何驱逐，因此无法排空节点 {node}。',

@@ -1,6 +1,6 @@
-import { labelSelectorMatcher } from '#machinery';
+import { controllerOf, labelSelectorMatcher } from '#machinery';
 import { refOf } from '../cause';
-import { type ClusterView, namespaceOf } from '../cluster-view';
+import { type ClusterView, isOnLostNode, namespaceOf } from '../cluster-view';
 import { type Context, type Finding, finding, quote } from '../finding';
 import { type AnyObject, type Of } from '../snapshot';
 
@@ -11,26 +11,32 @@ const cleanupSeconds = 60;
 /** Kubernetes removes these itself, as soon as what they protect or own is gone. */
 const waitsForOthers = /^(kubernetes\.io\/pvc?-protection|foregroundDeletion|orphan)$/;
 
-export function* deletionFindings({ view, workloads }: Context): Iterable<Finding> {
+export function* deletionFindings(context: Context): Iterable<Finding> {
+  const { view } = context;
   const stuck = view.snapshot.objects.flatMap((object) => finalizerFinding(view, object) ?? []);
   yield* stuck;
-  for (const pod of view.all('Pod')) {
-    const { deletionTimestamp: since, finalizers = [] } = pod.metadata ?? {};
-    if (finalizers.length > 0 || !view.isOlderThan(since, cleanupSeconds)) continue;
-    const node = pod.spec?.nodeName ?? '';
-    const details = {
-      severity: 'warning',
-      since,
-      affected: [refOf(pod)],
-      symptomOf: { kind: 'Node', name: node },
-    } as const;
-    yield finding('pod-not-deleted', workloads.of(refOf(pod))?.ref ?? refOf(pod), { node }, details);
-  }
+  for (const pod of view.all('Pod')) yield* podFindings(context, pod);
   for (const namespace of view.all('Namespace')) {
     const blocker = stuck.find(({ object }) => object.namespace === namespace.metadata?.name);
     yield* namespaceFindings(view, namespace, blocker);
   }
   yield* budgetFindings(view);
+}
+
+function* podFindings({ view, workloads }: Context, pod: Of<'Pod'>): Iterable<Finding> {
+  const { name = '', deletionTimestamp: since, finalizers = [] } = pod.metadata ?? {};
+  if (since === undefined || finalizers.length > 0) return;
+  const { nodeName: node = '', volumes = [] } = pod.spec ?? {};
+  const workload = workloads.of(refOf(pod))?.ref ?? refOf(pod);
+  const details = { since, affected: [refOf(pod)] };
+  // Deleting a pod with a claim would not help, because its successor would wait for the volume.
+  const hasClaim = volumes.some(({ persistentVolumeClaim }) => persistentVolumeClaim !== undefined);
+  if (isOnLostNode(view, pod) && !hasClaim && controllerOf(pod)?.kind === 'StatefulSet') {
+    yield finding('statefulset-pod-stranded', workload, { pod: name, namespace: namespaceOf(pod), node }, details);
+  } else if (view.isOlderThan(since, cleanupSeconds)) {
+    const symptomOf = { kind: 'Node', name: node };
+    yield finding('pod-not-deleted', workload, { node }, { ...details, severity: 'warning', symptomOf });
+  }
 }
 
 function finalizerFinding(view: ClusterView, object: AnyObject): Finding | undefined {

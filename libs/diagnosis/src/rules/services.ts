@@ -1,4 +1,4 @@
-import { type Labels } from '#machinery';
+import { controllerOf, type Labels } from '#machinery';
 import { formatRef, refOf } from '../cause';
 import { type ClusterView, formatLabels, maximumHintCandidates, nameOf, namespaceOf } from '../cluster-view';
 import { type Context, type Finding, type Problem, problem, quote } from '../finding';
@@ -108,6 +108,14 @@ function* pendingAddress(view: ClusterView, service: Of<'Service'>): Iterable<Pr
 function* unmatchedSelector({ view, workloads }: Context, service: Of<'Service'>, selector: Labels): Iterable<Problem> {
   const namespace = namespaceOf(service);
   if (!view.knows('Pod', namespace)) return;
+  // An operator that owns both the Service and the pods moves labels between them, as in the failover of a database.
+  const owner = controllerOf(service);
+  const operated = owner && workloads.of({ kind: owner.kind, namespace, name: owner.name });
+  if (operated?.controllers.length === 0) {
+    const params = { owner: formatRef(operated.ref), selector: formatLabels(selector) };
+    yield problem('operator-service-empty', params, { symptomOf: operated.ref });
+    return;
+  }
   const neighbours = workloads.hintCandidates(namespace);
   const labelSets = neighbours.map(({ labels }) => labels);
   const misspelled = nearSelector(selector, labelSets);

@@ -402,6 +402,10 @@ export const englishCauses = {
     summary: 'The Service has no ready endpoints.',
     nextStep: 'Scale its workload up. A Service without a selector needs an EndpointSlice.',
   },
+  'operator-service-empty': {
+    summary: 'The Service has no endpoints: the operator of {owner} has given no pod the labels {selector}.',
+    nextStep: 'This is normal during a failover. If it lasts, read the status of {owner} and the log of its operator.',
+  },
   'pods-starting': {
     summary: 'The pods of the Service are still starting.',
     nextStep: 'Ask again when the time that their probes allow has passed.',
@@ -939,9 +943,18 @@ export const englishCauses = {
     summary: 'The StatefulSet has a new template, but waits for broken pod "{pod}" of the old one.',
     nextStep: 'Run: kubectl delete pod {pod} -n {namespace}',
   },
+  'statefulset-pod-stranded': {
+    summary: 'The StatefulSet does not replace pod "{pod}", because the lost node {node} may still run it.',
+    nextStep:
+      'Start the machine. Or make sure that it is off, and run: kubectl delete pod {pod} -n {namespace} --force',
+  },
   'rollout-stuck': {
     summary: 'The rollout has exceeded its progress deadline.',
     nextStep: 'Check its pods, or go back: kubectl rollout undo deployment/{name} -n {namespace}',
+  },
+  'resource-not-ready': {
+    summary: 'The controller of the {kind} reports that it is not ready.',
+    nextStep: 'Read its status and events with kubectl describe, and the log of its controller.',
   },
   'budget-blocks-drain': {
     summary: 'The PodDisruptionBudget allows no eviction, so node {node} cannot be drained.',

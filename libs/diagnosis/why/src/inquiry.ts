@@ -95,7 +95,7 @@ export class Inquiry {
       kind === 'Namespace' ? metadata?.name : metadata?.namespace,
     );
     const snapshot = await this.read(namespaces.every((each) => each !== undefined) ? namespaces : undefined);
-    // An object of another kind may still wait for a finalizer.
+    // An object of another kind may wait for a finalizer, or report that it is not ready.
     const others = objects.filter(({ kind }) => !neededResources.some((resource) => resource.kind === kind));
     const whole = { ...snapshot, objects: [...snapshot.objects, ...others] };
     const { causes, ...coverage } = await this.analyze(whole, (known) => ({ causes: diagnose(known) }));
