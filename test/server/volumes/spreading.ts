@@ -50,6 +50,8 @@ export function describeSpreading(getLab: () => VolumeLab): void {
     );
     const note = await lab.sh('nestor why deployment/web -n crowded');
     expect(note).toContain('NOTE deployment/web in crowded: All 2 replicas run on host3');
+    await expect(lab.sh('nestor spread -n crowdde')).rejects.toThrow('not found');
+    await expect(lab.sh('nestor spread service/kubernetes')).rejects.toThrow('neither a Deployment');
     const before = await listPods('web', 'metadata.name');
     await expect(lab.sh(`${/nestor spread .*/.exec(note)![0]} --timeout 1s`)).rejects.toThrow('PodDisruptionBudget');
     expect(await listPods('web', 'metadata.name')).toBe(before);

@@ -1,8 +1,9 @@
+import { resources } from '#api';
 import { type AdministratorOptions, readCredentials, withCluster } from '#cluster';
 import { findCrowdedWorkloads, formatRef } from '#diagnosis';
 import { gatherPlacement } from '#diagnosis/gather';
 import { TargetResolver } from '#diagnosis/why';
-import { ApiError, terminalText, UserError } from '#machinery';
+import { ApiError, ignoring, terminalText, UserError } from '#machinery';
 import { withInterruption } from '#terminal';
 import { ReplicaMover } from './replica-mover';
 
@@ -21,7 +22,11 @@ export async function spread(name: string | undefined, options: SpreadOptions): 
   await withCluster(access, async (client) => {
     const target = name === undefined ? undefined : await new TargetResolver(client, home).resolve(name);
     const namespace = target?.ref.namespace ?? home;
+    if (target !== undefined && !['Deployment', 'StatefulSet'].includes(target.ref.kind))
+      throw new UserError(`${name} is neither a Deployment nor a StatefulSet`);
     if (target !== undefined) await client.get(target.resource, { namespace, name: target.ref.name });
+    else if (!allNamespaces)
+      await ignoring(client.get(resources.namespaces, { namespace: '', name: home }), 'Forbidden');
     const all = findCrowdedWorkloads(await gatherPlacement(client, allNamespaces ? undefined : [namespace]));
     const chosen = all.filter(({ ref }) => target === undefined || formatRef(ref) === formatRef(target.ref));
     const scope = name ?? (allNamespaces ? 'the cluster' : `the namespace ${namespace}`);
