@@ -1,7 +1,7 @@
 import { type Resource, resources } from '#api';
 import { type KubernetesObject, systemClock, waitAtMost } from '#machinery';
 import { type Random } from '#testing';
-import { type Ledger } from './checks/ledger';
+import { type Change, type Ledger } from './checks/ledger';
 import { type Cluster, type Daemon, type Program } from './cluster';
 import { type Host } from './stand-ins/host';
 import { sleep } from './world/kernel';
@@ -51,6 +51,7 @@ export class Faults {
     },
     'isolated member': () => this.isolate(this.pickDaemon('store'), '/store'),
     'isolated controllers': () => this.isolate(this.pickDaemon('controllers'), '/nats'),
+    'late writes': () => this.delayWrites(this.findLeader('controllers') ?? this.pickDaemon('controllers')),
     // Long enough for the eviction of its pods.
     'isolated agent': () => ({ ...this.isolate(this.pickDaemon('agent'), '/nats'), leastMs: 20_000 }),
     'broken link': () => {
@@ -101,11 +102,15 @@ export class Faults {
   /** Resolves when all faults have ended. Each run leaves out some kinds, so that the others meet more often (swarm testing). */
   async injectUntil(endMs: number): Promise<void> {
     const { random } = this;
+    const { pods, jobs, services, nodes } = resources;
     const kinds = random.shuffled(Object.keys(this.kinds)).slice(random.below(10));
     const longestGapMs = random.one([2_000, 4_000, 8_000]);
     while (this.cluster.kernel.now < endMs) {
-      if (random.chance(0.5)) await this.waitForWrite();
-      this.inject(random.one(kinds));
+      const kind = random.one(kinds);
+      // The controllers are about to create the pods of a new Job.
+      if (kind === 'late writes') await this.waitForWrite(jobs, 10_000, ({ previous }) => previous === undefined);
+      else if (random.chance(0.5)) await this.waitForWrite(random.one([pods, pods, jobs, services, nodes]), 2_000);
+      this.inject(kind);
       await sleep(random.below(longestGapMs));
     }
     for (const end of this.active) end();
@@ -127,24 +132,52 @@ export class Faults {
   }
 
   /** The worst moment for a fault is between a write and its response. */
-  private async waitForWrite(): Promise<void> {
-    const { pods, jobs, services, nodes } = resources;
-    const resource = this.random.one<Resource<KubernetesObject>>([pods, pods, jobs, services, nodes]);
+  private async waitForWrite(
+    resource: Resource<KubernetesObject>,
+    limitMs: number,
+    matches = (_: Change): boolean => true,
+  ): Promise<void> {
     let stop!: () => void;
     const written = new Promise<void>((resolve) => {
-      stop = this.ledger.onChange(resource, () => this.cluster.kernel.director.after(0, resolve));
+      stop = this.ledger.onChange(
+        resource,
+        (change) => matches(change) && this.cluster.kernel.director.after(0, resolve),
+      );
     });
-    await waitAtMost(systemClock, 2_000, written);
+    await waitAtMost(systemClock, limitMs, written);
     stop();
   }
 
   private pickDaemon(program = this.random.one<Program>(['store', 'nats', 'gateway', 'controllers', 'agent'])): Daemon {
-    const daemons = this.cluster.daemonsOf(program);
     // The loss of a standby shows little.
+    const leader = this.findLeader(program);
+    return leader !== undefined && this.random.chance(0.5) ? leader : this.random.one(this.cluster.daemonsOf(program));
+  }
+
+  private findLeader(program: Program): Daemon | undefined {
     const lease = this.ledger.list(resources.leases).find(({ metadata }) => metadata.name === 'job-controller');
     const holder = program === 'store' ? this.ledger.firstWriter : lease?.spec?.holderIdentity;
-    const leader = daemons.find(({ host }) => holder?.startsWith(host.name));
-    return leader !== undefined && this.random.chance(0.5) ? leader : this.random.one(daemons);
+    return this.cluster.daemonsOf(program).find(({ host }) => holder?.startsWith(host.name));
+  }
+
+  /** Lets the requests of controllers wait in their gateway until their Lease has expired. */
+  private delayWrites(controllers: Daemon): Fault {
+    const { name, process } = this.cluster.daemonsOf('gateway').find(({ host }) => host === controllers.host)!;
+    const delayMs = 1_500;
+    let obstacle = this.obstruct(name, (from, to) => (to === process && from.name.endsWith('/nats') ? delayMs : 0));
+    let hasEnded = false;
+    this.cluster.kernel.director.after(delayMs, () => {
+      if (hasEnded) return;
+      obstacle.end?.();
+      obstacle = this.isolate(controllers, '/nats');
+      process?.pause();
+    });
+    const end = (): void => {
+      hasEnded = true;
+      obstacle.end?.();
+      process?.resume();
+    };
+    return { target: controllers.name, leastMs: 20_000, end };
   }
 
   private cutPower(hosts: readonly Host[]): Fault {
