@@ -135,7 +135,7 @@ items:
     const manifest = deployment('web', { securityContext: { capabilities: { add: ['CAP_NET_ADMIN'] } } });
     expect(await nestor('check -f -', JSON.stringify(manifest))).toMatchObject({
       code: 0,
-      stdout: expect.stringMatching(/:1: note: Nestor is more lenient .* prefix CAP_.*\nNo problems found/),
+      stdout: expect.stringMatching(/:1: note: \S+ relies on Nestor\. .* prefix CAP_.*\nNo problems found/),
     });
   }, 60_000);
 

@@ -21,7 +21,8 @@ export function* textLines(
   for (const cause of suppressed) yield `${at(cause)} note: ${cause.id} is suppressed: ${terminalText(cause.reason)}`;
   for (const cause of assumptions)
     yield `${at(cause)} note: depends on your cluster. In the simulation: ${terminalText(cause.summary)}`;
-  for (const note of leniencies) yield `${at(note)} note: Nestor is more lenient than other clusters. ${note.summary}`;
+  for (const note of leniencies)
+    yield `${at(note)} note: ${terminalText(formatRef(note.object))} relies on Nestor. ${note.summary}`;
   for (const object of unchecked.filter((one) => one === unchecked.find(({ kind }) => kind === one.kind)))
     yield `${at(object)} note: ${terminalText(object.kind)} is not validated, because its CRD is not among the manifests.`;
   yield `${causes.length === 0 ? 'No problems' : countOf(causes.length, 'cause')} found in ${countOf(objects, 'object')}.`;

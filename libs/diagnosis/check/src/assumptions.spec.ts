@@ -65,6 +65,7 @@ it('ignores the consequences of a rejected manifest', () => {
 
 it.each<[CauseId, string, TargetCluster, string]>([
   ['storage-class-missing', 'gp3', {}, 'assumption'],
+  ['storage-class-missing', 'replicated', {}, 'assumption'],
   ['storage-class-missing', 'fast', {}, 'finding'],
   ['storage-class-missing', 'fast', { storageClass: ['fast'] }, 'noise'],
   ['storage-class-missing', 'gp3', { storageClass: ['fast'] }, 'finding'],

@@ -16,7 +16,7 @@ export type Verdict = 'finding' | 'assumption' | 'noise';
 
 /** The classes that clouds, distributions and common add-ons create. */
 const wellKnownStorage =
-  /^(default|standard|standard-rw[ox]|premium-rw[ox]|gp[23]|managed(-csi)?(-premium)?|azurefile(-csi)?|local-path|hostpath|microk8s-hostpath|longhorn|do-block-storage|hcloud-volumes|nfs-client|rook-ceph-block)$/;
+  /^(default|standard|standard-rw[ox]|premium-rw[ox]|gp[23]|managed(-csi)?(-premium)?|azurefile(-csi)?|local-path|replicated(-failover)?|hostpath|microk8s-hostpath|longhorn|do-block-storage|hcloud-volumes|nfs-client|rook-ceph-block)$/;
 const wellKnownIngress =
   /^(nginx|traefik|haproxy|contour|kong|istio|cilium|alb|gce|gce-internal|azure-application-gateway|public|nestor)$/;
 

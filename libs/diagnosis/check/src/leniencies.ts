@@ -43,12 +43,12 @@ const rules: readonly Rule[] = [
     applies: (image) => String(image).startsWith('nestor.local/'),
     summary: 'No registry has the images of nestor.local. Use an image from a registry.',
   },
-  {
+  ...[userAnnotation, restartAnnotation, addressKeyAnnotation].map((key) => ({
     id: 'pod-annotation',
     kind: 'Pod',
-    fields: [userAnnotation, restartAnnotation, addressKeyAnnotation].map(annotation),
-    summary: 'A kubelet ignores this annotation of nestor.dev.',
-  },
+    fields: [annotation(key)],
+    summary: `A kubelet ignores the annotation ${key}.`,
+  })),
   {
     id: 'init-container-resize',
     kind: 'Pod',
