@@ -15,6 +15,7 @@ export interface CrowdedWorkload {
   readonly ref: ObjectRef;
   readonly node: string;
   readonly pods: readonly Of<'Pod'>[];
+  readonly generation: number | undefined;
   readonly minReadySeconds: number;
   /** How many other machines could take a replica. Undefined if the user may not read nodes. */
   readonly otherMachines?: number;
@@ -29,7 +30,8 @@ export function findCrowdedWorkloads(snapshot: Snapshot): CrowdedWorkload[] {
     const node = pods[0]?.spec?.nodeName ?? '';
     if (pods.length < 2 || pods.some((pod) => pod.spec?.nodeName !== node)) return [];
     if (!isRolledOut(workload, pods) || isPinned(workload.spec)) return [];
-    const found = { ref, node, pods, minReadySeconds: (controllers[0] as Of<'Deployment'>).spec?.minReadySeconds ?? 0 };
+    const { metadata, spec } = controllers[0] as Of<'Deployment'>;
+    const found = { ref, node, pods, generation: metadata?.generation, minReadySeconds: spec?.minReadySeconds ?? 0 };
     if (!view.knows('Node')) return claimsOf(pods[0]!).length === 0 ? found : [];
     const eligible = view
       .live('Node')

@@ -26,9 +26,20 @@ describe('moving three replicas without a budget off one node', () => {
   const cordonOthers = (isCordoned: boolean) =>
     Promise.all(cluster.nodes.slice(1).map((node) => cordon(cluster.client, node, isCordoned)));
 
-  async function spread(timeoutMs: number, signal = new AbortController().signal): Promise<void> {
+  async function spread(
+    timeoutMs: number,
+    signal = new AbortController().signal,
+    pods?: Awaited<ReturnType<typeof listPods>>,
+  ): Promise<void> {
     const ref = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: 'default', name: 'web' };
-    const workload = { ref, node: cluster.nodes[0]!, pods: await listPods(), minReadySeconds: 0, otherMachines: 2 };
+    const workload = {
+      ref,
+      node: cluster.nodes[0]!,
+      pods: pods ?? (await listPods()),
+      generation: 1,
+      minReadySeconds: 0,
+      otherMachines: 2,
+    };
     await new ReplicaMover(cluster.client, workload, timeoutMs, signal).spread();
   }
 
@@ -56,6 +67,23 @@ describe('moving three replicas without a budget off one node', () => {
     const before = (await listPods()).map(({ metadata }) => metadata?.uid);
     await expect(spread(1)).rejects.toThrow('waiting for 3 available replicas');
     expect((await listPods()).map(({ metadata }) => metadata?.uid)).toEqual(before);
+  });
+
+  it('stops when the workload is scaled meanwhile', async () => {
+    const ended = spread(PATIENCE_MS).catch(String);
+    await cluster.waitFor<Node>(`node/${cluster.nodes[0]}`, ({ spec }) => spec?.unschedulable === true);
+    await cluster.apply(web.replace('replicas: 3', 'replicas: 1'));
+    expect(await ended).toContain('scaled or changed meanwhile');
+  });
+
+  it('evicts no pod with a claim under a cordon that someone else may lift', async () => {
+    const node = cluster.nodes[0]!;
+    const before = await listPods();
+    const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+    const pods = before.map((pod) => ({ ...pod, spec: { ...pod.spec!, volumes } }));
+    await cordon(cluster.client, node, true);
+    await expect(spread(PATIENCE_MS, undefined, pods)).rejects.toThrow(`${node} is cordoned`);
+    expect(await listPods()).toEqual(before);
   });
 
   it('lifts its cordon when it is interrupted', async () => {

@@ -1,7 +1,15 @@
 import { type Pod, resources } from '#api';
 import { cordon, evict, type ObjectClient } from '#client';
 import { type CrowdedWorkload, formatRef } from '#diagnosis';
-import { controllerOf, type DeepReadonly, keyOf, pollUntil, systemClock, UserError } from '#machinery';
+import {
+  controllerOf,
+  type DeepReadonly,
+  keyOf,
+  type KubernetesObject,
+  pollUntil,
+  systemClock,
+  UserError,
+} from '#machinery';
 import { isPodActive, isPodAvailable } from '#pods';
 
 type Replica = DeepReadonly<Pod>;
@@ -42,25 +50,35 @@ export class ReplicaMover {
   private async replace(pod: Replica, needsCordon: boolean): Promise<void> {
     const { client } = this;
     const { node: name } = this.workload;
+    // The node stays schedulable while the budget allows nothing.
+    await this.waitForBudget(pod);
+    // Whoever has set a cordon may lift it before the new pod is scheduled.
+    if (needsCordon && (await client.get(resources.nodes, { namespace: '', name })).spec?.unschedulable)
+      throw new UserError(`${name} is cordoned; wait for any other nestor spread, or run kubectl uncordon ${name}`);
     console.log(`Evicting ${keyOf(pod)} from ${name}${needsCordon ? ', which is cordoned meanwhile' : ''}`);
-    // The dry run keeps the node schedulable while the budget allows nothing.
-    await this.waitFor('its PodDisruptionBudget to allow an eviction', async () => {
-      await this.waitUntilAvailable();
-      const refusal = await evict(client, pod, true);
-      if (refusal !== undefined && refusal.code !== 429) throw refusal;
-      return refusal === undefined;
-    });
-    const isOwnCordon =
-      needsCordon && !(await client.get(resources.nodes, { namespace: '', name })).spec?.unschedulable;
     this.signal.throwIfAborted();
     try {
-      if (isOwnCordon) await cordon(client, name, true);
+      if (needsCordon) await cordon(client, name, true);
       const refusal = await evict(client, pod);
-      if (refusal !== undefined) throw refusal;
+      if (refusal !== undefined && refusal.code !== 404) throw refusal;
       await this.waitForReplicas('scheduled', (replica) => Boolean(replica.spec?.nodeName));
     } finally {
-      if (isOwnCordon) await cordon(client, name, false);
+      if (needsCordon) await cordon(client, name, false);
     }
+  }
+
+  private async waitForBudget(pod: Replica): Promise<void> {
+    const isAllowed = async (): Promise<boolean> => {
+      await this.waitUntilAvailable();
+      const refusal = await evict(this.client, pod, true);
+      if (refusal === undefined || refusal.code === 404) return true;
+      if (refusal.code !== 429) throw refusal;
+      return false;
+    };
+    if (await isAllowed()) return;
+    const what = `a PodDisruptionBudget to allow the eviction of ${keyOf(pod)}; see kubectl get pdb -n ${this.workload.ref.namespace}`;
+    console.log(`Waiting for ${what}`);
+    await this.waitFor(what, isAllowed);
   }
 
   private waitUntilAvailable(): Promise<Replica[]> {
@@ -74,10 +92,22 @@ export class ReplicaMover {
     const advice = `run nestor why ${formatRef(ref)} -n ${ref.namespace}`;
     return this.waitFor(`${pods.length} ${state} replicas; ${advice}`, async () => {
       const { items } = await this.client.list(resources.pods, { namespace: ref.namespace });
+      await this.checkUnchanged();
       const replicas = items.filter((pod) => controllerOf(pod)?.uid === owner && isPodActive(pod));
       const isDone = replicas.length >= pods.length && replicas.every(hasState);
       return isDone && replicas.filter(({ spec }) => spec?.nodeName === node);
     });
+  }
+
+  private async checkUnchanged(): Promise<void> {
+    const { ref, generation } = this.workload;
+    const resource = ref.kind === 'Deployment' ? resources.deployments : resources.statefulSets;
+    const { metadata } = await this.client.get<KubernetesObject>(resource, {
+      namespace: ref.namespace ?? '',
+      name: ref.name,
+    });
+    if (metadata?.generation !== generation)
+      throw new UserError('it was scaled or changed meanwhile; run the command again after its rollout');
   }
 
   private async waitFor<T>(what: string, check: () => Promise<T | false>): Promise<T> {

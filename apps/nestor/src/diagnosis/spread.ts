@@ -14,6 +14,9 @@ interface SpreadOptions extends AdministratorOptions {
   readonly timeout?: number;
 }
 
+const reasonsToStay =
+  'Replicas stay while one is not ready, or if their volumes, selectors, affinities or requests suit no other machine.';
+
 /** `nestor spread`. A workload that cannot be spread fails the command, after the others have had their turn. */
 export async function spread(name: string | undefined, options: SpreadOptions): Promise<void> {
   if (name !== undefined && options.allNamespaces) throw new UserError('give a workload or -A, not both');
@@ -31,7 +34,7 @@ export async function spread(name: string | undefined, options: SpreadOptions): 
     const chosen = all.filter(({ ref }) => target === undefined || formatRef(ref) === formatRef(target.ref));
     const scope = name ?? (allNamespaces ? 'the cluster' : `the namespace ${namespace}`);
     if (chosen.length === 0)
-      console.log(`Nothing to do: ${scope} has no replicas that share one machine and can move.`);
+      console.log(`Nothing to do: ${scope} has no replicas that share one machine and can move.\n${reasonsToStay}`);
     const failures: string[] = [];
     await withInterruption(async (signal) => {
       for (const workload of chosen)
