@@ -77,5 +77,6 @@ export function addDiagnosisCommands(root: Command): void {
     .option('--timeout <duration>', 'limit of each wait for a budget or a new pod; default: 5m', seconds(1, 86_400))
     .option('--kubeconfig <file>', 'default: the kubeconfig in the data directory')
     .addOption(dataDir())
+    .addHelpText('after', '\nAs in a rollout, a replaced pod loses its emptyDir and ephemeral volumes.')
     .action(lazyCommand(async () => (await import('./spread.js')).spread));
 }
