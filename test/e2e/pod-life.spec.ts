@@ -71,7 +71,7 @@ describeWith(podRuntimeNeeds, 'pod lifecycle', () => {
       lab.pod(
         'parting',
         [
-          container('main', "trap 'echo term; exit 0' TERM; while :; do sleep 0.1; done", {
+          container('main', "trap 'echo term; exit 0' TERM; echo started; while :; do sleep 0.1; done", {
             lifecycle: { preStop: { exec: { command: ['sh', '-c', 'echo hook > /proc/1/fd/1'] } } },
           }),
         ],
@@ -245,8 +245,10 @@ describeWith(podRuntimeNeeds, 'pod lifecycle', () => {
     const follow = await cluster.kubectlStream('logs', '-f', 'parting');
     let seen = '';
     follow.stdout?.on('data', (chunk) => (seen += String(chunk)));
+    // Otherwise the pod may be gone before kubectl asks for its log.
+    await eventually(() => expect(seen).toBe('started\n'));
     await remove('parting');
-    await eventually(() => expect(seen).toBe('hook\nterm\n'));
+    await eventually(() => expect(seen).toBe('started\nhook\nterm\n'));
     follow.kill();
     await lab.ready('deaf');
     const startedAt = Date.now();
