@@ -43,7 +43,7 @@ export function findCrowdedWorkloads(snapshot: Snapshot): CrowdedWorkload[] {
   });
 }
 
-/** Not a rule of `diagnose`, whose causes make commands fail: these workloads work. */
+/** Crowded workloads are healthy, so they get notes. A cause from `diagnose` would change the exit code of `nestor why`. */
 export function findCrowdingNotes(snapshot: Snapshot): Cause[] {
   return findCrowdedWorkloads(snapshot).flatMap(({ ref, node, pods, otherMachines }) => {
     const params = { workload: formatRef(ref), namespace: ref.namespace ?? '', node, count: pods.length };

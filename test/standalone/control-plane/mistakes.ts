@@ -2,7 +2,7 @@ import { type Invariant } from './world/kernel';
 import { type SourceEdit } from './world/modules';
 
 export interface Mistake extends SourceEdit {
-  /** The invariants of which one must notice it. */
+  /** A run with this mistake must violate one of these invariants. */
   readonly breaks: readonly Invariant[];
 }
 

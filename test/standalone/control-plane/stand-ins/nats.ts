@@ -51,7 +51,7 @@ export class NatsSocket extends EventEmitter {
 interface Publication {
   readonly subject: string;
   readonly reply: string | undefined;
-  /** How much of `data` is headers. */
+  /** The length of the headers at the start of `data`. */
   readonly headerBytes: number;
   readonly data: string;
 }
