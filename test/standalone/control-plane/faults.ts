@@ -82,6 +82,7 @@ export class Faults {
       return { target: `${host.name} (${host.wallOffsetMs} ms)`, end: () => (host.wallOffsetMs = 0) };
     },
     'drop API responses': () => this.lose('API response'),
+    'refuse API writes': () => ({ ...this.lose('API write', [30, 70]), leastMs: 10_000 }),
     'drop store responses': () => this.lose('store response'),
     'drop events': () => this.lose('bus event'),
     'drop Raft messages': () => this.lose('raft message'),
@@ -203,9 +204,9 @@ export class Faults {
     return { target, end: () => obstacles.delete(obstacle) };
   }
 
-  private lose(what: Loss): Fault {
+  private lose(what: Loss, percentages = [2, 10, 40]): Fault {
     const { losses } = this.cluster.network;
-    const percent = this.random.one([2, 10, 40]);
+    const percent = this.random.one(percentages);
     losses.set(what, percent / 100);
     return { target: `${percent} %`, end: () => losses.delete(what) };
   }

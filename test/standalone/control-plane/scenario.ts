@@ -111,7 +111,11 @@ class Scenario {
     const listed: Resource<KubernetesObject>[] = [resources.jobs, resources.services, resources.configMaps];
     const probes: Action[] = [
       (client) => reads.read(client),
-      (client) => reads.write(client),
+      async (client) => {
+        await reads.write(client);
+        // A follower is most likely to be behind right after a write.
+        await Promise.all(this.clients.map((reader) => reads.read(reader).catch(ignoreApiError)));
+      },
       (client) => reads.compareAndSwap(client),
       (client) => reads.list(client, random.one(listed)),
       (client) => reads.listCached(client, random.one(listed)),

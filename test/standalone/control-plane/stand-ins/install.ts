@@ -4,6 +4,7 @@ import net from 'node:net';
 import { resolve } from 'node:path';
 import { nuid } from 'nats';
 import { type Bus, type Message, type Payload } from '#bus';
+import { type RawCall } from '#client';
 import { type Informer } from '#controller';
 import { getOrCreate, type KubernetesObject } from '#machinery';
 import { users } from '#process';
@@ -139,11 +140,21 @@ function installBus(): void {
   });
 }
 
+const refusal = {
+  status: 500,
+  body: { kind: 'Status', apiVersion: 'v1', status: 'Failure', reason: 'InternalError', code: 500, message: 'refused' },
+};
+
+/** As with a failing admission webhook. Leaders keep their Leases, so no election hides a missing retry. */
+function isRefused({ method, path }: RawCall): boolean {
+  return method !== 'GET' && /\/namespaces\/(default|team)\//.test(path) && run.network.loses('API write');
+}
+
 function installApi(): void {
   replace(busAdapter, 'serveBus', (serveBus) => (bus, options) => {
     const serve: Bus['serve'] = (subject, queue, handle) => {
       const observed: typeof handle = async (request) => {
-        const reply = await handle(request);
+        const reply = isRefused(request.payload as RawCall) ? refusal : await handle(request);
         run.observer.requestServed(request, reply);
         return reply;
       };

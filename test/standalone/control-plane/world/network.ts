@@ -5,7 +5,7 @@ import { type Kernel, type Machine, type Process, runningProcess } from './kerne
 const [FIRST_RETRANSMIT_MS, LONGEST_RETRANSMIT_MS] = [200, 6_400];
 
 /** What can be lost although its connection works. */
-export type Loss = 'raft message' | 'store response' | 'API response' | 'bus event';
+export type Loss = 'raft message' | 'store response' | 'API write' | 'API response' | 'bus event';
 
 /** The extra delay of packets from one process to another, in milliseconds. Infinity drops them. */
 export type Obstacle = (from: Process, to: Process) => number;
