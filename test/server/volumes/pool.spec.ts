@@ -202,6 +202,23 @@ describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
       sh('dd if=/dev/urandom of=mount/more bs=1M count=2 conv=fsync');
     });
 
+    it('measures again soon after a measurement during which the server was stalled', async () => {
+      const clock = jest.spyOn(systemClock, 'monotonic').mockReturnValue(0);
+      try {
+        const measuring = disk.quotas.adapt();
+        await new Promise(setImmediate);
+        clock.mockReturnValue(1000);
+        await measuring;
+        sh(`cd mount; head -c 30M /dev/urandom >table; sync -f .; ${overwrite(30)}; sync -f .`);
+        clock.mockReturnValue(1100);
+        await disk.list();
+        await disk.quotas.adapt();
+        expect(disk.quotas.describe('v').usedBytes).toBeLessThan(32 * MIB);
+      } finally {
+        clock.mockRestore();
+      }
+    });
+
     it('raises the quota of a volume that is over it', async () => {
       sh('dd if=/dev/urandom of=mount/table bs=1M count=8 conv=fsync; sync -f mount');
       await disk.limit('v', 'live', MIB);

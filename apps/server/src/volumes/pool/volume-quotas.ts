@@ -49,6 +49,8 @@ const DRIFT_SHARE = 0.01;
 const REFRESH_MS = 30_000;
 /** The pause after a measurement, as a multiple of the time for one walk through the files. */
 const PAUSE_FACTOR = 8;
+/** A slower walk has waited for a busy server. Pausing for that wait would let a pod use up its headroom. */
+const WALK_MS_PER_INODE = 0.2;
 
 /**
  * Enforces the size of writable volumes on their files. btrfs charges a whole extent until its last block is overwritten, so a database
@@ -140,8 +142,10 @@ export class VolumeQuotas {
 
   private async measure(volume: string, account: Account, live: MeasuredSubvolume): Promise<void> {
     const at = systemClock.monotonic();
+    let inodes = 0;
     const measureFiles = async (): Promise<number> => {
       const { usedBytes = Infinity, inodesUsed = 0 } = (await measureDirectory(this.disk.path(volume, LIVE))) ?? {};
+      inodes = usedBytes === Infinity ? Infinity : inodesUsed;
       return usedBytes + inodesUsed * INODE_BYTES;
     };
     let pauseMs = REFRESH_MS;
@@ -159,7 +163,7 @@ export class VolumeQuotas {
       account.fileBytes = charge - account.wasteBytes;
       account.measured = { ...measured, staleAt: at + (least === most ? REFRESH_MS : replicated.intervalMs) };
       await this.apply(volume, account, false);
-      pauseMs = PAUSE_FACTOR * walkMs;
+      pauseMs = PAUSE_FACTOR * Math.min(walkMs, inodes * WALK_MS_PER_INODE);
     } finally {
       account.notBefore = systemClock.monotonic() + pauseMs;
     }
