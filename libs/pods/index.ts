@@ -25,6 +25,6 @@ export { computeQosClass, hasPodLevelResources, qosClassOf } from './src/qos';
 export { containerResources, isPodLevelResource, podLimits, podRequests, type ResourceAmounts } from './src/resources';
 export { mayRestartAllContainers } from './src/restart-rules';
 export { safeSysctls } from './src/safe-sysctls';
-export { isTolerated, tolerates, untoleratedTaint, withDaemonTolerations } from './src/tolerations';
+export { isTolerated, spreadingTaint, tolerates, untoleratedTaint, withDaemonTolerations } from './src/tolerations';
 export { execUserPrefix, userAnnotation } from './src/user-annotation';
 export { type Workload, workloadOf } from './src/workload';

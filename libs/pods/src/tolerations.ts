@@ -4,6 +4,9 @@ import { type DeepReadonly } from '#machinery';
 type TaintView = DeepReadonly<Taint>;
 type TolerationView = DeepReadonly<Toleration>;
 
+/** Keeps new pods off a node while `nestor spread` replaces one. It expires, because the command can be killed. */
+export const spreadingTaint = { key: 'nestor.dev/spreading', lifetimeMs: 5 * 60_000 } as const;
+
 /**
  * Whether a toleration matches a taint. The operators `Lt` and `Gt` never match: their feature gate
  * `TaintTolerationComparisonOperators` is disabled by default.

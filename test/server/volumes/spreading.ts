@@ -39,6 +39,8 @@ export function describeSpreading(getLab: () => VolumeLab): void {
       lab.sh(`${kubectl} get pods -l app=${app} -o jsonpath={.items[*].${field}}`);
     await lab.sh('kubectl create namespace crowded; kubectl taint node host1 host2 away:PreferNoSchedule');
     await lab.apply(manifests);
+    await lab.startPod('idle', 'replicated');
+    await lab.sh('kubectl delete pod idle');
     await lab.sh(`${kubectl} create pdb web --selector app=web --min-available 2
       ${kubectl} rollout status deployment/web statefulset/db --timeout 200s
       kubectl taint node host1 host2 away-
@@ -60,8 +62,9 @@ export function describeSpreading(getLab: () => VolumeLab): void {
     await lab.sh(documentedSteps(page, 'Spread the replicas again')[0]!.script);
     for (const app of ['web', 'db']) expect(new Set((await listPods(app, 'spec.nodeName')).split(' ')).size).toBe(2);
     expect(await lab.sh(`${kubectl} exec db-1 -- cat /data/note`)).toBe('kept');
-    expect(await lab.sh('kubectl get nodes')).not.toContain('SchedulingDisabled');
+    expect(await lab.sh('kubectl get nodes -o jsonpath={.items[*].spec.taints}')).toBe('');
+    expect((await lab.volume('default/idle')).primary).toBe('host3');
     expect(await lab.sh('nestor spread -A')).toContain('Nothing to do');
-    await lab.sh('kubectl delete namespace crowded --wait=false');
+    await lab.sh('kubectl delete namespace crowded --wait=false; kubectl delete pvc idle --wait=false');
   });
 }

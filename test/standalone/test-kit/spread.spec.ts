@@ -1,6 +1,7 @@
 /** @needs only-node */
 import { type Deployment, type Node, resources } from '#api';
 import { cordon } from '#client';
+import { type DeepReadonly } from '#machinery';
 import { isPodActive } from '#pods';
 import { ReplicaMover } from '../../../apps/nestor/src/diagnosis/replica-mover';
 import { Cluster } from '../../../apps/test-kit';
@@ -16,6 +17,9 @@ spec:
   template:
     metadata: { labels: { app: web } }
     spec: { containers: [{ name: main, image: web }] }`;
+
+const isTainted = ({ spec }: DeepReadonly<Node>) =>
+  spec?.taints?.some(({ key }) => key === 'nestor.dev/spreading') === true;
 
 jest.setTimeout(2 * PATIENCE_MS);
 
@@ -71,27 +75,32 @@ describe('moving three replicas without a budget off one node', () => {
 
   it('stops when the workload is scaled meanwhile', async () => {
     const ended = spread(PATIENCE_MS).catch(String);
-    await cluster.waitFor<Node>(`node/${cluster.nodes[0]}`, ({ spec }) => spec?.unschedulable === true);
+    await cluster.waitFor<Node>(`node/${cluster.nodes[0]}`, isTainted);
     await cluster.apply(web.replace('replicas: 3', 'replicas: 1'));
     expect(await ended).toContain('scaled or changed meanwhile');
   });
 
-  it('evicts no pod with a claim under a cordon that someone else may lift', async () => {
+  it('evicts no pod with a claim under the taint of another run, and leaves that taint', async () => {
     const node = cluster.nodes[0]!;
     const before = await listPods();
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
     const pods = before.map((pod) => ({ ...pod, spec: { ...pod.spec!, volumes } }));
-    await cordon(cluster.client, node, true);
-    await expect(spread(PATIENCE_MS, undefined, pods)).rejects.toThrow(`${node} is cordoned`);
+    const key = { namespace: '', name: node };
+    const taints = [{ key: 'nestor.dev/spreading', value: 'other', effect: 'NoSchedule' }];
+    await cluster.client.patch(resources.nodes, key, 'merge', { spec: { taints } });
+    await expect(spread(PATIENCE_MS, undefined, pods)).rejects.toThrow('another nestor spread');
+    expect(isTainted(await cluster.client.get(resources.nodes, key))).toBe(true);
     expect(await listPods()).toEqual(before);
   });
 
-  it('lifts its cordon when it is interrupted', async () => {
+  it('removes its taint when it is interrupted, and keeps a cordon that was set meanwhile', async () => {
     const [name, interruption] = [cluster.nodes[0]!, new AbortController()];
     const ended = spread(PATIENCE_MS, interruption.signal).catch(String);
-    await cluster.waitFor<Node>(`node/${name}`, ({ spec }) => spec?.unschedulable === true);
+    await cluster.waitFor<Node>(`node/${name}`, isTainted);
+    await cordon(cluster.client, name, true);
     interruption.abort(new Error('interrupted'));
     expect(await ended).toContain('interrupted');
-    expect((await cluster.client.get(resources.nodes, { namespace: '', name })).spec?.unschedulable).toBeFalsy();
+    const node = await cluster.client.get(resources.nodes, { namespace: '', name });
+    expect([isTainted(node), node.spec?.unschedulable]).toEqual([false, true]);
   });
 });

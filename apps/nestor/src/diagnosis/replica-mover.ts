@@ -1,21 +1,25 @@
+import { randomUUID } from 'node:crypto';
 import { type Pod, resources } from '#api';
-import { cordon, evict, type ObjectClient } from '#client';
+import { evict, type ObjectClient } from '#client';
 import { type CrowdedWorkload, formatRef } from '#diagnosis';
 import {
   controllerOf,
   type DeepReadonly,
+  ignoring,
   keyOf,
   type KubernetesObject,
   pollUntil,
   systemClock,
   UserError,
 } from '#machinery';
-import { isPodActive, isPodAvailable } from '#pods';
+import { isPodActive, isPodAvailable, spreadingTaint } from '#pods';
 
 type Replica = DeepReadonly<Pod>;
 
 /** Moves replicas off their shared node. It evicts a pod only while all replicas are available, so it needs no disruption budget. */
 export class ReplicaMover {
+  private readonly taint = { key: spreadingTaint.key, value: randomUUID(), effect: 'NoSchedule' };
+
   constructor(
     private readonly client: ObjectClient,
     private readonly workload: CrowdedWorkload,
@@ -27,44 +31,57 @@ export class ReplicaMover {
   async spread(): Promise<void> {
     const { ref, node, pods, otherMachines } = this.workload;
     const share = Math.ceil(pods.length / (1 + (otherMachines ?? 1)));
-    // A cordon affects other workloads, so it is the second choice. A replicated volume does not move without one.
-    let needsCordon = pods[0]!.spec?.volumes?.some((volume) => volume.persistentVolumeClaim) ?? false;
+    // A taint affects other workloads, so it is the second choice. A replicated volume does not move without one.
+    let needsTaint = pods[0]!.spec?.volumes?.some((volume) => volume.persistentVolumeClaim) ?? false;
     let left = await this.waitUntilAvailable();
     while (left.length > share) {
       const before = left.length;
-      await this.replace(left.at(-1)!, needsCordon);
+      await this.replace(left.at(-1)!, needsTaint);
       left = await this.waitUntilAvailable();
       if (left.length < before) continue;
       if (left.length < pods.length) break;
-      if (needsCordon || otherMachines === undefined)
+      if (needsTaint || otherMachines === undefined)
         throw new UserError(
           `the scheduler chose ${node} again; ask an administrator whether another node can take the pod`,
         );
-      needsCordon = true;
+      needsTaint = true;
     }
     console.log(
       `${formatRef(ref)} in ${ref.namespace} is spread: ${node} has ${left.length} of ${pods.length} replicas.`,
     );
   }
 
-  private async replace(pod: Replica, needsCordon: boolean): Promise<void> {
+  private async replace(pod: Replica, needsTaint: boolean): Promise<void> {
     const { client } = this;
     const { node: name } = this.workload;
     // The node stays schedulable while the budget allows nothing.
     await this.waitForBudget(pod);
-    // Whoever has set a cordon may lift it before the new pod is scheduled.
-    if (needsCordon && (await client.get(resources.nodes, { namespace: '', name })).spec?.unschedulable)
-      throw new UserError(`${name} is cordoned; wait for any other nestor spread, or run kubectl uncordon ${name}`);
-    console.log(`Evicting ${keyOf(pod)} from ${name}${needsCordon ? ', which is cordoned meanwhile' : ''}`);
     this.signal.throwIfAborted();
     try {
-      if (needsCordon) await cordon(client, name, true);
+      if (needsTaint) await this.setTaint(true);
+      console.log(`Evicting ${keyOf(pod)} from ${name}${needsTaint ? ', which takes no new pods meanwhile' : ''}`);
       const refusal = await evict(client, pod);
       if (refusal !== undefined && refusal.code !== 404) throw refusal;
       await this.waitForReplicas('scheduled', (replica) => Boolean(replica.spec?.nodeName));
     } finally {
-      if (needsCordon) await cordon(client, name, false);
+      if (needsTaint) await this.setTaint(false);
     }
+  }
+
+  /** Ignores the signal, so that an interrupted command removes its taint. */
+  private async setTaint(isWanted: boolean): Promise<void> {
+    const { client, taint } = this;
+    const key = { namespace: '', name: this.workload.node };
+    const isDone = await pollUntil(systemClock, { timeoutMs: 30_000, intervalMs: 100 }, async () => {
+      const { metadata, spec } = await client.get(resources.nodes, key);
+      const others = (spec?.taints ?? []).filter(({ value }) => value !== taint.value);
+      if (isWanted && others.some((other) => other.key === taint.key))
+        throw new UserError(`another nestor spread has tainted ${key.name}; try again when it ends, or in six minutes`);
+      const taints = isWanted ? [...others, taint] : others;
+      const patch = { metadata: { resourceVersion: metadata?.resourceVersion }, spec: { taints } };
+      return ignoring(client.patch(resources.nodes, key, 'merge', patch), 'Conflict');
+    });
+    if (!isDone) throw new UserError(`cannot change the taints of ${key.name}, because others keep changing the node`);
   }
 
   private async waitForBudget(pod: Replica): Promise<void> {

@@ -73,6 +73,19 @@ describe('node lifecycle', () => {
     expect(taints('n1')).toEqual(['node.kubernetes.io/unschedulable:NoSchedule']);
   });
 
+  it('removes the taint of a killed nestor spread after five minutes', async () => {
+    cluster.add(node('n1').ready().taint('nestor.dev/spreading', 'NoSchedule'), lease('n1'));
+    await start();
+    for (let beat = 10; beat < 22; beat++) {
+      if (beat < 20) expect(taints('n1')).toEqual(['nestor.dev/spreading:NoSchedule']);
+      const renewTime = `2026-01-01T00:${beat}:00.000000Z`;
+      cluster.edit(resources.leases, 'kube-node-lease/n1', ({ spec }) => (spec!.renewTime = renewTime));
+      await run.settled();
+      await pass(30_000);
+    }
+    expect(taints('n1')).toEqual([]);
+  });
+
   it('marks a node Unknown and its pods not ready after fifty seconds without a heartbeat', async () => {
     cluster.add(node('n1').ready(), node('n2').ready(), lease('n2'), pod('a').on('n1').ready());
     await start();

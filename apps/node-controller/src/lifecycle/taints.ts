@@ -1,5 +1,6 @@
 import { type Node, type Taint } from '#api';
 import { type DeepReadonly, findCondition } from '#machinery';
+import { spreadingTaint } from '#pods';
 
 type Rule = {
   readonly key: string;
@@ -40,7 +41,7 @@ export const taintRules: readonly Rule[] = [
 ];
 
 /**
- * The taints that the node should have. Taints that are not in `taintRules` are kept. Undefined if nothing changes.
+ * The taints that the node should have. Other people's taints are kept. Undefined if nothing changes.
  * @param now RFC 3339, for `timeAdded` of new taints
  * @param mayEvict whether the pods of the node may be evicted if it has failed
  */
@@ -54,8 +55,14 @@ export function desiredTaints(node: DeepReadonly<Node>, now: string, mayEvict: b
     taintRules.some(({ key, effects }) => key === taint.key && effects.some((effect) => effect === taint.effect));
   const isSame = (a: { key: string; effect: string }, b: { key: string; effect: string }): boolean =>
     a.key === b.key && a.effect === b.effect;
-  const kept = current.filter((taint) => !isOurs(taint) || wanted.some((other) => isSame(taint, other)));
-  const added = wanted.filter((taint) => !current.some((other) => isSame(taint, other)));
+  const isKept = (taint: DeepReadonly<Taint>): boolean =>
+    taint.key === spreadingTaint.key
+      ? Date.parse(now) - Date.parse(taint.timeAdded ?? '') < spreadingTaint.lifetimeMs
+      : !isOurs(taint) || wanted.some((other) => isSame(taint, other));
+  const kept = current.filter(isKept);
+  // The command leaves the time to this controller, because a laptop's clock may be wrong.
+  const undated = current.filter(({ key, timeAdded }) => key === spreadingTaint.key && !timeAdded);
+  const added = [...undated, ...wanted.filter((taint) => !current.some((other) => isSame(taint, other)))];
   if (kept.length === current.length && added.length === 0) return undefined;
   return [...kept, ...added.map((taint) => ({ ...taint, timeAdded: now }))];
 }

@@ -21,7 +21,7 @@ import {
   type Stored,
   getOrCreate,
 } from '#machinery';
-import { isPodTerminal, requiredNodeAffinity, untoleratedTaint } from '#pods';
+import { isPodTerminal, requiredNodeAffinity, spreadingTaint, untoleratedTaint } from '#pods';
 import { claimNameOf } from '#volumes';
 import {
   freeBytesIn,
@@ -173,7 +173,10 @@ export class VolumeCache {
         : this.clock.now() - Date.parse(findCondition(node.status, 'Ready')?.lastTransitionTime ?? '');
       const isOutOfService = taints.some(({ key }) => key === 'node.kubernetes.io/out-of-service');
       // Taints for conditions pass, and are no reason to copy a volume elsewhere.
-      const lasting = taints.filter(({ key }) => !key.startsWith('node.kubernetes.io/'));
+      const lasting = taints.filter(({ key }) => !key.startsWith('node.kubernetes.io/') && key !== spreadingTaint.key);
+      // Unlike a cordon, this taint moves only the volumes for which a pod waits.
+      const isSpreading =
+        taints.some(({ key }) => key === spreadingTaint.key) && pods.some(({ spec }) => !spec?.nodeName);
       const suits = ({ spec }: Stored<Pod>): boolean =>
         (requiredNodeAffinity(spec)?.(node) ?? true) &&
         !untoleratedTaint(spec?.tolerations, lasting, ['NoSchedule', 'NoExecute']);
@@ -181,7 +184,7 @@ export class VolumeCache {
         isReady,
         isOutOfService,
         isGivenUp: downMs > REBUILD_AFTER_MS || isOutOfService || pool.status.error !== undefined,
-        isCordoned: unschedulable || isOutOfService,
+        isCordoned: unschedulable || isOutOfService || isSpreading,
         suitsPods: pods.every(suits),
         freeBytes: getOrCreate(this.free.byPool, pool, () => freeBytesIn(pool, this.list())),
       });
