@@ -80,6 +80,7 @@ class Scenario {
     ledger.onChange(resources.leases, ({ object, previous }) => {
       if (previous && previous.spec?.leaseTransitions !== object?.spec?.leaseTransitions) kernel.count('new leader');
     });
+    ledger.onChange(resources.pods, () => this.readFromMembers());
     setInterval(() => this.informers.check(), 2_000);
   }
 
@@ -111,11 +112,7 @@ class Scenario {
     const listed: Resource<KubernetesObject>[] = [resources.jobs, resources.services, resources.configMaps];
     const probes: Action[] = [
       (client) => reads.read(client),
-      async (client) => {
-        await reads.write(client);
-        // A follower is most likely to be behind right after a write.
-        await Promise.all(this.clients.map((reader) => reads.read(reader).catch(ignoreApiError)));
-      },
+      (client) => reads.write(client),
       (client) => reads.compareAndSwap(client),
       (client) => reads.list(client, random.one(listed)),
       (client) => reads.listCached(client, random.one(listed)),
@@ -191,15 +188,23 @@ class Scenario {
     void this.ledger.follow(store);
   }
 
+  /** A follower is most likely to be behind right after another member has applied a write. */
+  private readFromMembers(): void {
+    for (const [process, store] of this.stores)
+      process.after(0, async () => {
+        const committed = this.ledger.revision;
+        const { revision = Infinity } = (await store.range({ key: 'probe' }).catch(ignoreStoreError)) ?? {};
+        if (revision < committed)
+          this.kernel.fail(
+            'linearizable',
+            `${process.name} has read at revision ${revision} after ${committed} was committed`,
+          );
+      });
+  }
+
   private compact(): void {
     const [process, store] = this.kernel.random.pick([...this.stores]) ?? [];
-    process?.after(0, async () => {
-      try {
-        await store?.compact(this.ledger.revision);
-      } catch (error) {
-        if (!(error instanceof StoreError)) throw error;
-      }
-    });
+    process?.after(0, () => void store?.compact(this.ledger.revision).catch(ignoreStoreError));
   }
 
   private observeRequest({ subject, payload }: Message, reply: Reply): void {
@@ -219,6 +224,10 @@ class Scenario {
     this.activities = [...this.activities.slice(-4), describe];
     this.activeAtMs = this.kernel.now;
   }
+}
+
+function ignoreStoreError(error: unknown): undefined {
+  if (!(error instanceof StoreError)) throw error;
 }
 
 function ignoreApiError(error: unknown): void {
