@@ -9,7 +9,7 @@ export class PeriodicTask {
   /** @param work must not reject */
   constructor(
     private readonly clock: Clock,
-    private readonly pauseMs: number,
+    private readonly pauseMs: number | (() => number),
     private readonly work: () => Promise<void>,
   ) {}
 
@@ -17,7 +17,7 @@ export class PeriodicTask {
     this.running = this.work().finally(() => this.start());
   }
 
-  start(afterMs = this.pauseMs): void {
+  start(afterMs = typeof this.pauseMs === 'number' ? this.pauseMs : this.pauseMs()): void {
     if (!this.isStopped) this.timer = this.clock.setTimer(afterMs, () => this.startNow());
   }
 

@@ -43,19 +43,21 @@ test('nodes of one process report every 15 s, at different moments', async () =>
   expect(clock.pending).toBe(0);
 });
 
-test('one in four reports has the network traffic', async () => {
+test('a machine reports at multiples of 15 s on the wall clock, and its traffic in one of four reports', async () => {
   const { clock, bus, reports } = setUp();
   const runtime = createFakeRuntime({ clock, random: () => 0 });
   const config = { nodeName: 'n1', usesHostFilesystem: true };
   const reporter = new UsageReporter(config, runtime, bus, clock, () => 0, silentLogger());
+  await clock.advance(4 * second);
   reporter.onApplicationBootstrap();
   for (let count = 1; count <= 5; count++) {
-    await clock.advance(count === 1 ? 0 : 15 * second);
+    await clock.advance(count === 1 ? 11 * second : 15 * second);
     // The machine's interfaces are read from files.
     while (reports.length < count) await settle();
     await settle();
   }
   expect(reports.map(({ report }) => report.traffic !== undefined)).toEqual([true, false, false, false, true]);
+  expect(reports.map(({ report }) => report.machine!.time % 15_000)).toEqual([0, 0, 0, 0, 0]);
   await reporter.onModuleDestroy();
   await bus.close();
 });

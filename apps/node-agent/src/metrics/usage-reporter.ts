@@ -1,7 +1,7 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { type Bus } from '#bus';
 import { type Usage, type UsageReport, usageSubject } from '#bus/usage';
-import { type Clock, PeriodicTask } from '#machinery';
+import { type Clock, PeriodicTask, untilNextPeriod } from '#machinery';
 import { type ContainerRuntime, type ResourceStats } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
@@ -30,12 +30,14 @@ export class UsageReporter implements OnApplicationBootstrap, OnModuleDestroy {
     @Inject(RANDOM) private readonly random: () => number,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {
-    this.task = new PeriodicTask(clock, intervalMs, () => this.report());
+    // Machines measure the same window. Otherwise work that moves between pods counts twice or not at all, which misleads autoscalers.
+    const pauseMs = config.usesHostFilesystem ? () => untilNextPeriod(clock, intervalMs) : intervalMs;
+    this.task = new PeriodicTask(clock, pauseMs, () => this.report());
   }
 
-  /** The first report comes at a random moment of the interval, so that the nodes of a process do not report at once. */
+  /** Simulated nodes begin at a random moment of the interval, so that the many in one process do not report at once. */
   onApplicationBootstrap(): void {
-    this.task.start(this.random() * intervalMs);
+    this.task.start(this.config.usesHostFilesystem ? undefined : this.random() * intervalMs);
   }
 
   onModuleDestroy(): Promise<void> {
