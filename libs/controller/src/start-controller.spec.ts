@@ -57,6 +57,16 @@ describe('startController', () => {
     expect(cluster.clock.pending).toBe(0);
   });
 
+  it('leaves no wait for its informers behind in a term that has ended before it began', async () => {
+    const dependencies = new FakeCluster().dependencies();
+    const waitFor = jest.fn();
+    const informer = { ...dependencies.informers.informer(resources.namespaces), waitFor };
+    jest.spyOn(dependencies.informers, 'informer').mockReturnValue(informer);
+    jest.spyOn(dependencies.elector, 'run').mockImplementation((lead) => lead(AbortSignal.abort(), 100));
+    await (await startController({ name: 'copy-controller', module: CopyControllerModule, dependencies })).stop();
+    expect(waitFor).not.toHaveBeenCalled();
+  });
+
   it('retries failures with backoff, and counts them', async () => {
     const cluster = new FakeCluster().add(namespace('a'));
     cluster.failNext('create', resources.configMaps, apiError(500, 'InternalError'));

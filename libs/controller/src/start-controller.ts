@@ -56,11 +56,11 @@ export async function startController(options: ControllerOptions): Promise<Runni
   const supervisor = new LoopSupervisor(dependencies);
   const leading = dependencies.elector.run(async (signal, since) => {
     // With older caches the reconcilers would repeat writes of the previous leader.
-    await untilAborted(informers.synced(since), signal);
+    await untilAborted(() => informers.synced(since), signal);
     if (signal.aborted) return;
     dependencies.logger.info({ controller: name }, 'leading');
     // A server without reconcilers would otherwise give up its lease, and acquire it again at once.
-    if (parts.length === 0) await untilAborted(new Promise(() => undefined), signal);
+    if (parts.length === 0) await untilAborted(() => new Promise(() => undefined), signal);
     await Promise.all(
       parts.map(({ loop, reconciler }) =>
         supervisor.run(`controller ${loop.binding.options.name}`, signal, (term) => loop.lead(reconciler, term)),
@@ -75,7 +75,7 @@ export async function startController(options: ControllerOptions): Promise<Runni
   const stop = async (): Promise<void> => {
     for (const { loop } of parts) loop.binding.watches.close();
     const ended = Promise.allSettled([dependencies.elector.stop(), leading]);
-    const awaited = untilAborted(ended, options.killed ?? new AbortController().signal).then(() => true);
+    const awaited = untilAborted(() => ended, options.killed ?? new AbortController().signal).then(() => true);
     if ((await waitAtMost(dependencies.clock, stopTimeoutMs, awaited)) === undefined) {
       dependencies.logger.warn({ controller: name }, 'stopped although a reconcile call has not returned');
     }
@@ -190,8 +190,8 @@ class TrackedInformers implements InformerFactory {
   }
 }
 
-async function untilAborted(promise: Promise<unknown>, signal: AbortSignal): Promise<void> {
-  await unlessAborted(signal, () => promise).catch((error: unknown) => {
+async function untilAborted(work: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
+  await unlessAborted(signal, work).catch((error: unknown) => {
     if (!signal.aborted) throw asError(error);
   });
 }
