@@ -117,6 +117,15 @@ describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
     expect([...housekeeper.overdrawn]).toEqual(['greedy']);
   });
 
+  it('saves its records when it is full, which it must do before it deletes a copy', async () => {
+    await create('v');
+    for (const verifiedAt of [1, 2]) {
+      sh(`cd ${disk.root}; for size in 64M 4M 256K 4K; do while fallocate -l $size $(mktemp -p .); do :; done; done`);
+      await copies.update((records) => (records['v']!.verifiedAt = verifiedAt));
+      expect(JSON.parse(sh(`cat ${disk.root}/records.json`))).toMatchObject({ v: { verifiedAt } });
+    }
+  });
+
   it('goes on when the disk is full, and reports holes that it cannot fill', async () => {
     const fill = (name: string) => sh(`fallocate -l $(($(df --output=avail disk | tail -1) - 100))K disk/${name}`);
     await create('v');

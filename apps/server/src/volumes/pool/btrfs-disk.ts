@@ -1,5 +1,6 @@
-import { existsSync } from 'node:fs';
-import { chmod, mkdir, rmdir } from 'node:fs/promises';
+import { randomBytes } from 'node:crypto';
+import { existsSync, statSync } from 'node:fs';
+import { appendFile, chmod, mkdir, rm, rmdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { pathsIn } from '#cluster';
 import { ignoreCodes, runProgram, tryProgram, writeFileAtomically } from '#host';
@@ -10,6 +11,8 @@ import { volumeMounts, whileUsersStop } from './pause';
 import { type MeasuredSubvolume, VolumeQuotas } from './volume-quotas';
 
 const PAUSE_RETRY_MS = 60_000;
+/** A file of this size yields to the records in a full pool. No copy can be deleted before the records say so. */
+const RESERVE_BYTES = 4 << 20;
 
 /** The subvolumes of a pool. */
 export class BtrfsDisk implements Disk {
@@ -82,7 +85,17 @@ export class BtrfsDisk implements Disk {
   }
 
   async save(records: PoolRecords): Promise<void> {
-    await writeFileAtomically(join(this.root, 'records.json'), JSON.stringify(records));
+    const reserve = join(this.root, 'reserve');
+    const write = (): Promise<void> => writeFileAtomically(join(this.root, 'records.json'), JSON.stringify(records));
+    await write().catch(async (error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOSPC') throw error;
+      await rm(reserve, { force: true });
+      await this.sync();
+      await write();
+    });
+    const missing = RESERVE_BYTES - (statSync(reserve, { throwIfNoEntry: false })?.size ?? 0);
+    // Random bytes, because the file system may compress.
+    if (missing > 0) await appendFile(reserve, randomBytes(missing)).catch(ignoreCodes('ENOSPC'));
     for (const folder of pathsIn(this.path()))
       if (!(basename(folder) in records)) await rmdir(folder).catch(ignoreCodes('ENOTEMPTY'));
   }
