@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { peerNodes } from '#controller';
 import { type Component, connect, holdHostMutex, SettingsError } from '#process';
 import { type NodesDependencies, type RunningNodes } from './index';
 import { settings } from './src/settings';
@@ -27,14 +28,16 @@ export const component: Component<typeof settings, NodesDependencies, RunningNod
       throw new SettingsError(['SHUTDOWN_GRACE_PERIOD must be less than SHUTDOWN_TIMEOUT.']);
     }
     const { identity, followCa, ...joined } = await joinCluster(process);
-    const components = await connect(process, identity);
+    // Servers are few, and are upgraded while a gateway without these streams may be publishing.
+    const isWorker = identity !== undefined && !values.RUNS_ON_SERVER;
+    const components = await connect(process, identity, isWorker ? [peerNodes] : []);
     const host = await inspectHost(values, process);
     const nodes = {
       nodeNames: nodeNamesOf(values),
       hasRealPods: values.RUNTIME !== 'fake',
       runtimeFor: host.runtimes[values.RUNTIME],
     };
-    const dependencies = { ...joined, ...nodes, components, host };
+    const dependencies = { ...joined, ...nodes, components, host, isWorker };
     if (values.EXTERNAL_KUBELET) await serveKubelet(process, dependencies);
     else process.add(await this.create(values, dependencies, process));
     if (identity === undefined || followCa === undefined) return;

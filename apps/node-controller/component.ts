@@ -64,6 +64,7 @@ export const component = electedComponent({
     const { SIGNING_KEY_FILE: keyPem, TLS_CA_FILE: certificatePem } = settings;
     const canSign = keyPem !== undefined && certificatePem !== undefined;
     const config: NodeControllerConfig = {
+      bus: dependencies.bus,
       clientAs: dependencies.clientAs,
       clusterCidrs: settings.CLUSTER_CIDR,
       nodeCidrMaskSizes: [settings.NODE_CIDR_MASK_SIZE, settings.NODE_CIDR_MASK_SIZE_IPV6],

@@ -66,4 +66,5 @@ export { encodeOpenApiV2 } from './src/protobuf/encode-openapi-v2';
 export { openProtobufEnvelope } from './src/protobuf/envelope';
 export { protobufEncoder } from './src/protobuf/load-encoder';
 export { ProtobufError, readFields } from './src/protobuf/wire-reader';
-export { strictLeaseAnnotation } from './src/node-lease';
+export { busHeartbeatLease, strictLeaseAnnotation } from './src/node-lease';
+export { isSameNodeState, peerView, toPeerNode } from './src/node-views';

@@ -8,9 +8,11 @@ export {
   eventSubject,
   idleSubject,
   isEventMessage,
+  nodeSubject,
   unbase32,
 } from './src/event-message';
 export { withFaults } from './src/faults';
+export { type HeartbeatReceipt, heartbeatSubject, smallClusterNodes } from './src/heartbeats';
 export { type BusCredentials, type BusIdentity, inboxPrefix, requestSubjects } from './src/identity';
 export { createInProcessBus } from './src/in-process-bus';
 export { type BusFailover, type BusTls, createNatsBus } from './src/nats-bus';

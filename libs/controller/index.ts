@@ -38,6 +38,7 @@ export { objectDigest } from './src/object-digest';
 export { ObjectCache } from './src/object-cache';
 export { PassLimiter } from './src/pass-limiter';
 export { PodControl, isNamespaceTerminating } from './src/pod-control';
+export { ownNodeInformer, peerNodes } from './src/peer-nodes';
 export { type Projection, projection } from './src/projection';
 export {
   KeyReconciler,

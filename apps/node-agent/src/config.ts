@@ -22,6 +22,8 @@ export interface NodeAgentConfig {
   readonly clusterDomain?: string;
   /** Of the node's Lease, which is renewed four times as often. Default 40. */
   readonly leaseDurationSeconds?: number;
+  /** Whether heartbeats on the bus replace most of those renewals. Needs `leaseDurationSeconds`. */
+  readonly sendsBusHeartbeats?: boolean;
   /** Default 110. */
   readonly maxPods?: number;
   /** Sysctls that pods may set besides the safe ones. `*` at the end stands for any characters. Default: none. */

@@ -13,6 +13,7 @@ import { PodLogs } from './logs/pod-logs';
 import { LogShipper } from './logs/shipping/log-shipper';
 import { NodeMetrics } from './metrics/node-metrics';
 import { UsageReporter } from './metrics/usage-reporter';
+import { BusHeartbeats } from './node/bus-heartbeats';
 import { LocalNode } from './node/local-node';
 import { NodeReporter } from './node/node-reporter';
 import { AllocatableEnforcer } from './pods/eviction/allocatable-enforcer';
@@ -50,6 +51,7 @@ export class NodeAgent {
     private readonly node: LocalNode,
     private readonly reporter: NodeReporter,
     private readonly manager: PodManager,
+    heartbeats: BusHeartbeats,
     statuses: StatusWriter,
     probes: ProbeManager,
     metrics: NodeMetrics,
@@ -68,7 +70,7 @@ export class NodeAgent {
     this.stages = [
       [{ onModuleDestroy: () => runtime.close() }],
       [node, statuses, probes, metrics, allocatable],
-      [reporter],
+      [reporter, heartbeats],
       [images, usage, logs, shipper],
       // A pod worker may wait for a CSI driver, and an evictor for a pod worker.
       [drivers, storageEvictor, pressureEvictor, manager],

@@ -24,6 +24,8 @@ export interface NodesDependencies extends Omit<JoinedCluster, 'identity'> {
   readonly hasRealPods: boolean;
   /** Whether the informers have all pods of the cluster. */
   readonly hasAllPods?: boolean;
+  /** Whether the process has the identity of one node, which is no server. */
+  readonly isWorker?: boolean;
 }
 
 export interface RunningNodes extends RunningComponent {
@@ -100,7 +102,15 @@ function withProgramCheck(hooks: NetworkHooks, { RUNTIME, OVERLAY, RUNS_ON_SERVE
 /** @throws SettingsError */
 function sharedConfig(
   settings: AgentSettings,
-  { host: { nodeIp }, nodeNames, hasRealPods, clientCertificate, gateways, isOfServers = false }: NodesDependencies,
+  {
+    host: { nodeIp },
+    nodeNames,
+    hasRealPods,
+    clientCertificate,
+    gateways,
+    isOfServers = false,
+    isWorker,
+  }: NodesDependencies,
 ): Omit<NodeAgentConfig, 'nodeName'> {
   if (nodeNames.length > 1 && settings.LISTEN_ADDRESS.port !== 0) {
     throw new SettingsError([
@@ -111,6 +121,8 @@ function sharedConfig(
     throw new SettingsError(['SHUTDOWN_GRACE_PERIOD_CRITICAL_PODS must be at most SHUTDOWN_GRACE_PERIOD.']);
   }
   const role = settings.RUNS_ON_SERVER ? 'server' : isOfServers ? 'worker' : undefined;
+  const leaseDurationSeconds =
+    settings.NODE_LEASE_DURATION_SECONDS ?? (isOfServers ? Math.min(scaleTimeout(10), 40) : undefined);
   const hasIpv6 = settings.CLUSTER_CIDR.length > 1;
   return {
     dataDir: settings.DATA_DIR,
@@ -121,8 +133,8 @@ function sharedConfig(
     usesHostFilesystem: hasRealPods,
     reachesPods: hasRealPods,
     ...nodeConfigOf(settings, hasRealPods ? role : undefined),
-    leaseDurationSeconds:
-      settings.NODE_LEASE_DURATION_SECONDS ?? (isOfServers ? Math.min(scaleTimeout(10), 40) : undefined),
+    leaseDurationSeconds,
+    sendsBusHeartbeats: isWorker && (leaseDurationSeconds ?? 40) < 40,
     hostRoot: settings.HOST_ROOT,
     logBufferBytes: settings.LOGS_BUFFER * 2 ** 20,
     clientCertificate,

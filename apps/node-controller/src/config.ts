@@ -1,7 +1,10 @@
+import { type Bus } from '#bus';
 import { type Identities } from '#controller';
 import { type KeyPair } from '#pki';
 
 export interface NodeControllerConfig extends Pick<Identities, 'clientAs'> {
+  /** For the heartbeats of workers. Absent: only Leases count. */
+  readonly bus?: Bus;
   /** Addresses of all pods, e.g. `10.244.0.0/16`; in a cluster with both IP families one range of each. */
   readonly clusterCidrs: readonly string[];
   /** Prefix lengths of each node's blocks, in the order of `clusterCidrs`. Default 24 for IPv4 and 64 for IPv6. */

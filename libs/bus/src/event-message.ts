@@ -17,6 +17,8 @@ export interface EventMessage {
   readonly events: readonly ObjectEvent[];
   /** Set in the response to a replay that is incomplete: the next page starts at `rev`. */
   readonly more?: boolean;
+  /** Set on `idleSubject` if Nodes have reported an unchanged status. The interval then does not hold for the stream of complete Nodes. */
+  readonly hasNodeReports?: boolean;
 }
 
 /** Whether a payload is a valid event message. Treat anything else as a lost message. */
@@ -43,6 +45,11 @@ function isRevision(value: unknown): value is number {
 /** Event stream of a resource: `nestor.event.<group|core>.<plural>`. */
 export function eventSubject(group: string, plural: string): string {
   return `nestor.event.${group === '' ? 'core' : group.replaceAll('.', '_')}.${plural}`;
+}
+
+/** The part of a resource's stream that concerns one node: its pods, or its own Node. */
+export function nodeSubject(plural: string, node: string): string {
+  return `${eventSubject('', plural)}.node.${base32(node)}`;
 }
 
 /**

@@ -44,21 +44,25 @@ export class KnownServers {
     return source.onChange(update);
   }
 
-  /** Asks the gateways for the lists every five seconds. @returns a function that stops asking */
+  /** Asks the gateways for the lists every five seconds, or as seldom as they want. @returns a function that stops asking */
   follow(bus: Bus): () => void {
     const { clock, random, logger } = this.options;
     const client = createBusClient({ ...this.options, bus });
     let timer: Timer | undefined;
     let isStopped = false;
+    let pollMs = POLL_MS;
     const ask = (): void =>
       void client
         .raw({ method: 'GET', path: BUS_CREDENTIALS_PATH })
-        .then((response) => this.update(response))
+        .then((response) => {
+          pollMs = Math.max(POLL_MS, (response as { pollMs?: number }).pollMs ?? 0);
+          this.update(response);
+        })
         // The bus reports a lost connection.
         .catch((error: unknown) => logger.debug({ err: error }, 'cannot update the list of servers'))
         .finally(schedule);
     const schedule = (): void => {
-      if (!isStopped) timer = clock.setTimer(POLL_MS * (0.8 + random() / 5), ask);
+      if (!isStopped) timer = clock.setTimer(pollMs * (0.8 + random() / 5), ask);
     };
     schedule();
     return () => {

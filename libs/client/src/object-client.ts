@@ -12,6 +12,8 @@ export interface ListOptions {
   readonly continue?: string;
   readonly resourceVersion?: string;
   readonly resourceVersionMatch?: 'Exact' | 'NotOlderThan';
+  /** On the bus: asks for some fields only. A gateway that does not know the view sends all fields. */
+  readonly view?: string;
 }
 
 /** For a complete list, which is read in pages. */

@@ -173,8 +173,16 @@ async function list<T extends KubernetesObject>(
 }
 
 function listQuery(options: ListOptions): Record<string, string | number | undefined> {
-  const { labelSelector, fieldSelector, limit, resourceVersion, resourceVersionMatch } = options;
-  return { labelSelector, fieldSelector, limit, continue: options.continue, resourceVersion, resourceVersionMatch };
+  const { labelSelector, fieldSelector, limit, resourceVersion, resourceVersionMatch, view } = options;
+  return {
+    view,
+    labelSelector,
+    fieldSelector,
+    limit,
+    continue: options.continue,
+    resourceVersion,
+    resourceVersionMatch,
+  };
 }
 
 function writeQuery({ fieldManager, dryRun }: WriteOptions): Record<string, string | undefined> {

@@ -1,4 +1,4 @@
-import { type Resource } from '#api';
+import { peerView, type Resource } from '#api';
 import { type KubernetesObject, keyOf } from '#machinery';
 import { BusInformer, type BusInformerOptions } from './bus-informer';
 import { type Informer, type InformerFactory } from './informer';
@@ -16,6 +16,8 @@ interface ObjectDump {
 export interface InformerDump {
   /** Store revision that it has reached; 0 before the first list. */
   readonly revision: number;
+  /** See `Projection`. */
+  readonly view?: string;
   /** By `namespace/name`. */
   readonly objects: Readonly<Record<string, ObjectDump>>;
 }
@@ -58,6 +60,8 @@ function createFactory(
       }
       const informer = new BusInformer<T>(resource, fieldSelector, options, monitor);
       informers.set(key, informer as unknown as BusInformer<KubernetesObject>);
+      if (informer.view === peerView)
+        informer.addHandler({ onAdd: () => monitor.nodeCount++, onDelete: () => monitor.nodeCount-- });
       return informer;
     },
     async synced(revision = 0) {
@@ -79,5 +83,5 @@ function dumpOf(informer: BusInformer<KubernetesObject>): InformerDump {
     const digest = informer.isPartial ? {} : { digest: objectDigest(object) };
     return [keyOf(object), { resourceVersion, ...digest }] as const;
   });
-  return { revision: informer.revision(), objects: Object.fromEntries(objects) };
+  return { revision: informer.revision(), view: informer.view, objects: Object.fromEntries(objects) };
 }

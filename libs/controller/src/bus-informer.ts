@@ -5,9 +5,9 @@ import {
   type EventMessage,
   type ObjectEvent,
   type Payload,
-  base32,
   eventSubject,
   isEventMessage,
+  nodeSubject,
 } from '#bus';
 import { type ObjectClient, collectionPath, withQuery } from '#client';
 import { type DeepReadonly, type KubernetesObject, type Stored, deepFreeze, delay, hasReason } from '#machinery';
@@ -32,6 +32,8 @@ export interface BusInformerOptions extends BaseDependencies {
   readonly projections?: readonly Projection[];
 }
 
+const leasesSubject = eventSubject(resources.leases.group, resources.leases.plural);
+const nodesSubject = eventSubject('', 'nodes');
 const firstDelayMs = 20;
 const longestDelayMs = 5000;
 /** About 15 s of attempts. Fewer failures are normal while gateways start. */
@@ -50,6 +52,7 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
   private readonly stopping = new AbortController();
   private readonly waiters: { revision: number; resolve: () => void; reject: (error: Error) => void }[] = [];
   private readonly subscription: BusSubscription;
+  private readonly subject: string;
   private isSynced = false;
   private hasGap = false;
   private heardAt: number;
@@ -64,19 +67,23 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
     this.lister = this.cache = new ObjectCache<T>((error) =>
       options.logger.error({ err: error }, 'informer handler failed'),
     );
-    this.projection = options.projections?.find((each) => each.resource === (resource as Resource<KubernetesObject>));
+    this.projection = options.projections?.find(
+      (each) => each.resource === (resource as Resource<KubernetesObject>) && !(each.view && fieldSelector),
+    );
+    this.subject = subjectOf(resource, fieldSelector, this.view);
     this.accepts = fieldSelector === '' ? () => true : fieldFilter(fieldSelector);
     this.heardAt = options.clock.monotonic();
-    this.subscription = options.bus.subscribe(
-      subjectOf(resource, fieldSelector),
-      ({ payload }) => this.receive(payload),
-      { onGap: () => this.gap() },
-    );
+    this.subscription = options.bus.subscribe(this.subject, ({ payload }) => this.receive(payload), {
+      onGap: () => this.gap(),
+    });
     this.recover();
     monitor.add(this);
   }
 
-  /** Whether the cache has only some fields of each object. */
+  get view(): string | undefined {
+    return this.projection?.view;
+  }
+
   get isPartial(): boolean {
     return this.projection !== undefined;
   }
@@ -112,16 +119,18 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
   }
 
   receiveIdle(interval: EventMessage): void {
-    const { group, plural } = resources.leases;
-    if (this.resource.plural !== plural || this.resource.group !== group) this.receive(interval);
+    if (this.subject === leasesSubject || (this.subject === nodesSubject && interval.hasNodeReports)) return;
+    this.receive(interval);
   }
 
   checkSilence(now: number): number {
-    if (now - this.heardAt >= staleMs) {
+    // The workers of a large cluster wait for the next publisher, instead of all polling.
+    const limitMs = staleMs + 3 * this.monitor.jitterMs;
+    if (now - this.heardAt >= limitMs) {
       this.heardAt = now;
       this.gap();
     }
-    return this.heardAt + staleMs;
+    return this.heardAt + limitMs;
   }
 
   private receive(message: Payload): void {
@@ -152,7 +161,9 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
   private async runRecovery(): Promise<void> {
     const { clock, random, logger } = this.options;
     const { signal } = this.stopping;
-    await Promise.resolve();
+    // A lost connection, and a gap in a shared stream, hit many workers at once.
+    const jitterMs = this.isSynced && (this.hasGap || this.fieldSelector === '') ? this.monitor.jitterMs : 0;
+    await (jitterMs === 0 ? Promise.resolve() : delay(clock, jitterMs * random(), signal).catch(() => undefined));
     for (let failures = 0; !signal.aborted;) {
       if (this.hasGap) {
         this.hasGap = false;
@@ -190,7 +201,11 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
   private async list(): Promise<void> {
     const { resource, fieldSelector } = this;
     const keep = (item: DeepReadonly<T>): DeepReadonly<T> => this.complete(item);
-    const list = await this.options.client.list(resource, { keep, ...(fieldSelector === '' ? {} : { fieldSelector }) });
+    const list = await this.options.client.list(resource, {
+      keep,
+      view: this.view,
+      ...(fieldSelector === '' ? {} : { fieldSelector }),
+    });
     if (this.stopping.signal.aborted) return;
     if (!this.stream.listed(Number(list.metadata.resourceVersion))) throw new Error('the list is older than the cache');
     this.isSynced = true;
@@ -204,6 +219,7 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
       watch: 'true',
       resourceVersion: this.stream.revision,
       fieldSelector: this.fieldSelector,
+      view: this.view,
     });
     try {
       const response = (await this.options.client.raw({ method: 'GET', path })) as unknown as EventMessage;
@@ -247,10 +263,13 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
   }
 }
 
-/** The pods of each node have a separate stream, so that a node agent receives only its own pods. */
-function subjectOf({ group, plural }: Resource<KubernetesObject>, fieldSelector: string): string {
-  const node = group === '' && plural === 'pods' ? nodeOfSelector(fieldSelector) : undefined;
-  return node === undefined ? eventSubject(group, plural) : `${eventSubject(group, plural)}.node.${base32(node)}`;
+/** Each node has separate streams for its pods and its Node, so that its agent receives no others. */
+function subjectOf({ group, plural }: Resource<KubernetesObject>, fieldSelector: string, view?: string): string {
+  const subject = eventSubject(group, plural);
+  if (view !== undefined) return `${subject}.${view}`;
+  const owner = subject === eventSubject('', 'pods') ? nodeOfSelector(fieldSelector) : undefined;
+  const node = subject === nodesSubject ? /^metadata\.name=([^,=]+)$/.exec(fieldSelector)?.[1] : owner;
+  return node === undefined ? subject : nodeSubject(plural, node);
 }
 
 function withoutManagedFields<T extends KubernetesObject>(object: DeepReadonly<T>): DeepReadonly<T> {

@@ -28,6 +28,8 @@ export interface Selection {
 export interface Informer<T extends KubernetesObject> {
   readonly resource: Resource<T>;
   readonly lister: Lister<T>;
+  /** Whether the cache has only some fields of each object. */
+  readonly isPartial?: boolean;
   /** True once the first list is applied. */
   hasSynced(): boolean;
   /** Store revision that the cache has reached. */

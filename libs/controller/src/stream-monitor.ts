@@ -1,8 +1,17 @@
-import { type Bus, type BusSubscription, type EventMessage, idleSubject, isEventMessage } from '#bus';
+import {
+  type Bus,
+  type BusSubscription,
+  type EventMessage,
+  idleSubject,
+  isEventMessage,
+  smallClusterNodes,
+} from '#bus';
 import { type Clock, scaleTimeout, type Timer } from '#machinery';
 
 /** Informers get a heartbeat every second. After this long without a message, they assume that events were lost. */
 export const staleMs = scaleTimeout(5000);
+
+const JITTER_MS_PER_NODE = 2;
 
 interface StreamReader {
   /** Handles a heartbeat from `idleSubject`: in its range of revisions, only Leases have changed. */
@@ -16,6 +25,8 @@ interface StreamReader {
 
 /** Follows `idleSubject` and detects silence for all informers of a connection, with one subscription and one timer. */
 export class StreamMonitor {
+  /** The size of the cluster if this is a worker's connection, and otherwise 0. */
+  nodeCount = 0;
   private readonly readers = new Set<StreamReader>();
   private subscription: BusSubscription | undefined;
   private timer: Timer | undefined;
@@ -24,6 +35,11 @@ export class StreamMonitor {
     private readonly bus: Bus,
     private readonly clock: Clock,
   ) {}
+
+  /** The time over which the workers of the cluster spread their replays. */
+  get jitterMs(): number {
+    return this.nodeCount > smallClusterNodes ? this.nodeCount * JITTER_MS_PER_NODE : 0;
+  }
 
   add(reader: StreamReader): void {
     this.readers.add(reader);

@@ -1,7 +1,14 @@
-import { type Node } from '#api';
+import { type Node, toPeerNode } from '#api';
 import { computeWireGuard, wireGuard } from './wireguard';
 
 const keyOf = (n: number): string => Buffer.alloc(32, n).toString('base64');
+
+/** Also checks that the fields which a worker gets of other nodes are enough. */
+const computeOnWorker: typeof computeWireGuard = (nodes, options) => {
+  const result = computeWireGuard(nodes.map(toPeerNode), options);
+  expect(result).toEqual(computeWireGuard(nodes, options));
+  return result;
+};
 
 /** A node with a higher number is younger. */
 function node(n: number, { name = `n${n}`, key = keyOf(n), ip = `10.0.0.${n}`, range = n, labels = {} } = {}): Node {
@@ -17,7 +24,7 @@ function node(n: number, { name = `n${n}`, key = keyOf(n), ip = `10.0.0.${n}`, r
   };
 }
 const plan = (...others: Node[]) =>
-  computeWireGuard([node(1), ...others], {
+  computeOnWorker([node(1), ...others], {
     cluster: 'c',
     clusterCidr: '10.244.0.0/16',
     nodeName: 'n1',
@@ -51,7 +58,7 @@ describe('with a node behind NAT', () => {
       nodes[index]!.metadata!.annotations![wireGuard.relayAnnotation] = address;
     for (const { metadata, status } of nodes) if (metadata?.name === lost) status!.conditions = [];
     const localIp = nodes[n - 1]!.status!.addresses![0]!.address;
-    return computeWireGuard(nodes, { cluster: 'c', clusterCidr: '10.244.0.0/16', nodeName: `n${n}`, localIp });
+    return computeOnWorker(nodes, { cluster: 'c', clusterCidr: '10.244.0.0/16', nodeName: `n${n}`, localIp });
   }
   const nextHop = (n: number, lost?: string) =>
     planOf(n, lost).peers.find(({ allowedIps }) => allowedIps.includes('10.244.4.0/24'));

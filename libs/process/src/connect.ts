@@ -95,11 +95,15 @@ export async function connectBus(
 }
 
 /** Connects a component without leader election. @param identity default: that of the component's certificate */
-export async function connect(process: Process, identity?: ProcessIdentity): Promise<ComponentDependencies> {
+export async function connect(
+  process: Process,
+  identity?: ProcessIdentity,
+  projections?: readonly Projection[],
+): Promise<ComponentDependencies> {
   const who = identity ?? (await ownIdentity(process));
   const bus = await connectBus(process, who);
   const clients = new ClientFactory({ bus, clock: process.clock, random: process.random, ...senderOf(who) });
-  const found = dependencies(process, bus, clients, who, alwaysLeader);
+  const found = dependencies(process, bus, clients, { ...who, projections }, alwaysLeader);
   // Other identities are those of nodes, whose agents have servers for their metrics.
   if (identity === undefined) reportMetrics(process, who, found);
   return found;

@@ -33,9 +33,14 @@ export async function informersAgree(cluster: ClusterWithInformers, api: ObjectC
       const truth = await apiDigests(api, resource, fieldSelector === '' ? {} : { fieldSelector });
       const held = dumps.flatMap((dump, index) => {
         const found = dump[key];
-        return found === undefined ? [] : [{ name: names[index], objects: found.objects }];
+        return found === undefined ? [] : [{ name: names[index], ...found }];
       });
-      for (const { name, objects } of held) {
+      for (const { name, objects, view } of held) {
+        // A view has no event for most versions.
+        if (view !== undefined) {
+          expect(Object.keys(objects).sort()).toEqual(Object.keys(truth).sort());
+          continue;
+        }
         const hasDigests = !isSecret && Object.values(objects).every(({ digest }) => digest !== undefined);
         const said = { name, key, objects: hasDigests ? objects : versions(objects) };
         expect(said).toEqual({ name, key, objects: hasDigests ? truth : versions(truth) });

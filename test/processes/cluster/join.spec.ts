@@ -43,7 +43,7 @@ describeWith(['nats'], 'a machine that joins a cluster of processes', () => {
         join(cluster.directory, 'joined'),
       ],
       // The only additional settings: the gateway reports the address of NATS.
-      env: { RUNTIME: 'fake', LISTEN_ADDRESS: '0.0.0.0:0', HOME: cluster.directory },
+      env: { RUNTIME: 'fake', LISTEN_ADDRESS: '0.0.0.0:0', NODE_LEASE_DURATION_SECONDS: '10', HOME: cluster.directory },
       logFile: join(cluster.directory, 'machine.log'),
     });
     machine.start();
@@ -112,7 +112,12 @@ describeWith(['nats'], 'a machine that joins a cluster of processes', () => {
     await expect(cluster.kubectl('get', 'node', 'late')).rejects.toThrow('NotFound');
   });
 
-  it('stops cleanly', async () => {
+  it('sends its heartbeats on the bus, and is unreachable after a clean stop', async () => {
+    const readLease = () => cluster.kubectl('get', 'lease', '-n', 'kube-node-lease', 'joined', '-o', 'yaml');
+    await eventually(async () => expect(await readLease()).toContain('leaseDurationSeconds: 150'), 60_000);
+    expect(await isReady('joined')).toBe('True');
+    expect(machine.log).not.toContain('refused by NATS');
     expect(await machine.stop()).toBe(0);
+    await eventually(async () => expect(await isReady('joined')).toBe('Unknown'), 40_000);
   });
 });

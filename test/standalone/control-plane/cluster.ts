@@ -164,7 +164,18 @@ export class Cluster {
           return { component, env: { ...election, ...tls, API_SERVERS, NODE_CIDR_MASK_SIZE: '27' } };
         });
       case 'agent':
-        return [{ component: nodeAgent, env: { ...serving, API_SERVERS, RUNTIME: 'fake', DATA_DIR: '/data' } }];
+        return [
+          {
+            component: nodeAgent,
+            env: {
+              ...serving,
+              API_SERVERS,
+              RUNS_ON_SERVER: String(name === 'server-1'),
+              RUNTIME: 'fake',
+              DATA_DIR: '/data',
+            },
+          },
+        ];
     }
   }
 }

@@ -1,5 +1,5 @@
 import { type Node, resources } from '#api';
-import { type ControllerDependencies, type Lister } from '#controller';
+import { type ControllerDependencies, type Lister, ownNodeInformer } from '#controller';
 import { errorMessage, type Timer } from '#machinery';
 import { bundleDigest, caAnnotations } from '#pki';
 import { type RunningComponent } from '#telemetry';
@@ -22,7 +22,7 @@ export class CaFollower implements RunningComponent {
     private readonly followCa: NodeIdentity['followCa'],
     private readonly dependencies: Pick<ControllerDependencies, 'client' | 'informers' | 'clock' | 'logger'>,
   ) {
-    this.nodes = dependencies.informers.informer(resources.nodes).lister;
+    this.nodes = ownNodeInformer(dependencies.informers, nodeName).lister;
     this.timer = this.schedule();
   }
 

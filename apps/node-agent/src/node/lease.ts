@@ -1,9 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { type Lease, resources, strictLeaseAnnotation } from '#api';
+import { busHeartbeatLease, type Lease, resources, strictLeaseAnnotation } from '#api';
 import { type ObjectClient } from '#client';
 import { type Clock, type DeepReadonly, formatMicroTime, hasReason, ignoring } from '#machinery';
 import { type NodeConfig } from '../config';
 import { CLIENT, CLOCK, CONFIG } from '../tokens';
+import { BusHeartbeats } from './bus-heartbeats';
 
 const key = (name: string) => ({ namespace: 'kube-node-lease', name });
 
@@ -18,41 +19,60 @@ const defaultDurationSeconds = 40;
 export class NodeLease {
   private lease: DeepReadonly<Lease> | undefined;
   private renewing: Promise<void> | undefined;
-  private hasRenewed = false;
+  /** Monotonic time. */
+  private triedAt = -Infinity;
+  private renewedAt = -Infinity;
 
   constructor(
     @Inject(CONFIG) private readonly config: NodeConfig,
     @Inject(CLIENT) private readonly client: ObjectClient,
     @Inject(CLOCK) private readonly clock: Clock,
+    private readonly heartbeats: BusHeartbeats,
   ) {}
 
   get durationSeconds(): number {
     return this.config.leaseDurationSeconds ?? defaultDurationSeconds;
   }
 
-  /** Concurrent calls share one renewal. @param nodeUid owner of the Lease if it has to be created */
+  /** Does nothing while heartbeats on the bus suffice. Concurrent calls share one renewal. @param nodeUid owner of the Lease if it has to be created */
   renew(nodeUid: string | undefined): Promise<void> {
     return (this.renewing ??= this.write(nodeUid).finally(() => (this.renewing = undefined)));
   }
 
+  /** In a large cluster the Lease stays long without receipts, because the store could not take each heartbeat. */
+  private get isLong(): boolean {
+    return this.heartbeats.isHeard || Boolean(this.heartbeats.lastReceipt?.pauseMs);
+  }
+
+  private get isDue(): boolean {
+    const { isHeard, lastReceipt } = this.heartbeats;
+    const { durationSeconds } = busHeartbeatLease;
+    const now = this.clock.monotonic();
+    if (this.lease?.spec?.leaseDurationSeconds !== durationSeconds) return true;
+    if (now - this.triedAt < (lastReceipt?.pauseMs ?? 0)) return false;
+    return !isHeard || now - this.renewedAt >= (durationSeconds * 1000) / 2;
+  }
+
   private async write(nodeUid: string | undefined): Promise<void> {
+    if (!this.isDue) return;
+    this.triedAt = this.clock.monotonic();
     this.lease ??= await this.find();
     if (this.lease === undefined) {
       this.lease = await this.client.create(resources.leases, this.fresh(nodeUid));
-      this.hasRenewed = true;
+      this.renewedAt = this.triedAt;
       return;
     }
     const { spec } = this.lease;
-    const metadata = this.hasRenewed ? this.lease.metadata : this.annotated(this.lease.metadata);
+    const metadata = this.renewedAt > -Infinity ? this.lease.metadata : this.annotated(this.lease.metadata);
     const renewed = {
       ...spec,
       holderIdentity: this.config.nodeName,
-      leaseDurationSeconds: this.durationSeconds,
+      leaseDurationSeconds: this.isLong ? busHeartbeatLease.durationSeconds : this.durationSeconds,
       renewTime: formatMicroTime(this.clock.now()),
     };
     try {
       this.lease = await this.client.update(resources.leases, { ...this.lease, metadata, spec: renewed });
-      this.hasRenewed = true;
+      this.renewedAt = this.triedAt;
     } catch (error) {
       // The Lease was changed or deleted: read it again before the next renewal.
       if (hasReason(error, 'Conflict', 'NotFound')) this.lease = undefined;
@@ -62,7 +82,8 @@ export class NodeLease {
 
   private annotated<T extends DeepReadonly<Lease['metadata']>>(metadata: T): T {
     if (this.durationSeconds >= defaultDurationSeconds) return metadata;
-    return { ...metadata, annotations: { ...metadata?.annotations, [strictLeaseAnnotation]: 'true' } };
+    const timeout = this.config.sendsBusHeartbeats && { [busHeartbeatLease.annotation]: String(this.durationSeconds) };
+    return { ...metadata, annotations: { ...metadata?.annotations, ...timeout, [strictLeaseAnnotation]: 'true' } };
   }
 
   private find(): Promise<DeepReadonly<Lease> | undefined> {

@@ -1,7 +1,7 @@
 import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import { type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type EventRecorder, type Informer, type InformerFactory } from '#controller';
+import { type EventRecorder, type Informer, type InformerFactory, ownNodeInformer } from '#controller';
 import { type DeepReadonly, parseQuantity, wholeValue } from '#machinery';
 import { type ContainerRuntime, type RuntimeInfo } from '#runtime';
 import { type Logger } from '#telemetry';
@@ -33,6 +33,7 @@ export class LocalNode implements NodeProperties, OnModuleInit {
   /** Why the node must not use its podCIDRs. It is not ready then. */
   podCidrConflict: string | undefined;
   private readonly nodes: Informer<Node>;
+  private readonly peers: Informer<Node>;
   private fetched: DeepReadonly<Node> | undefined;
 
   constructor(
@@ -51,7 +52,8 @@ export class LocalNode implements NodeProperties, OnModuleInit {
     this.capacity = nodeCapacity(config, host);
     this.allocatable = nodeAllocatable(config, this.capacity);
     this.memoryCapacity = Number(wholeValue(parseQuantity(this.capacity.memory ?? '0')));
-    this.nodes = informers.informer(resources.nodes);
+    this.nodes = ownNodeInformer(informers, this.name);
+    this.peers = informers.informer(resources.nodes);
   }
 
   async onModuleInit(): Promise<void> {
@@ -82,14 +84,26 @@ export class LocalNode implements NodeProperties, OnModuleInit {
   /** Calls `listener` with each version of the Node. @returns a function that removes the listener */
   watch(listener: (node: DeepReadonly<Node>) => void, onDelete?: () => void): () => void {
     this.nodes.addIndex('name', ({ metadata }) => [metadata?.name ?? '']);
-    return this.nodes.addHandler(
+    const stop = this.nodes.addHandler(
       { onAdd: listener, onUpdate: listener, onDelete },
       { index: 'name', value: this.name },
     );
+    if (this.peers === this.nodes) return stop;
+    // The check of the podCIDRs needs both informers, and either may be ahead.
+    const repeat = ({ metadata }: DeepReadonly<Node>): void => {
+      const own = this.nodes.lister.get('', this.name);
+      if (own && (metadata?.name === this.name || this.podCidrConflict !== undefined)) listener(own);
+    };
+    const stopRepeating = this.peers.addHandler({ onAdd: repeat, onDelete: repeat });
+    return () => {
+      stop();
+      stopRepeating();
+    };
   }
 
-  allNodes(): readonly DeepReadonly<Node>[] {
-    return this.nodes.lister.list();
+  /** At least the fields of `toPeerNode`. Undefined until all nodes that are older than this one are known. */
+  allNodes(): readonly DeepReadonly<Node>[] | undefined {
+    return this.peers.lister.get('', this.name) && this.peers.lister.list();
   }
 
   readonly ipv6Of = (ip: string): string | undefined =>

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { Module } from '@nestjs/common';
 import { type NodeConfig } from '../config';
 import { CONFIG, HOST } from '../tokens';
+import { BusHeartbeats } from './bus-heartbeats';
 import { NodeLease } from './lease';
 import { LocalNode } from './local-node';
 import { type HostInfo, measureHost } from './node-info';
@@ -24,7 +25,16 @@ async function prepareHost(config: NodeConfig, machine: HostInfo): Promise<HostI
   return { ...machine, storageBytes: blocks * bsize };
 }
 
-const exported = [LocalNode, NodePods, NodePressure, NodeReporter, ObjectReader, PodAddressPool, PodNetwork];
+const exported = [
+  BusHeartbeats,
+  LocalNode,
+  NodePods,
+  NodePressure,
+  NodeReporter,
+  ObjectReader,
+  PodAddressPool,
+  PodNetwork,
+];
 
 /** The node itself: its resources, addresses and pods, its Node object and its Lease. */
 @Module({

@@ -59,8 +59,10 @@ export class NodeWatcher implements OnModuleInit, OnModuleDestroy {
     if (!isUsablePodCidr(podCIDR)) return this.addresses.suspend('unassigned');
     const assignment = JSON.stringify([node.metadata?.uid, podCIDR, podCIDRs]);
     if (this.addresses.isReady && assignment === this.assignment) return;
+    const nodes = this.node.allNodes();
+    if (nodes === undefined) return this.addresses.suspend('unassigned');
     this.assignment = assignment;
-    this.node.podCidrConflict = findPodCidrConflict(node, this.node.allNodes());
+    this.node.podCidrConflict = findPodCidrConflict(node, nodes);
     if (this.node.podCidrConflict !== undefined) this.addresses.suspend('conflict');
     else this.addresses.configure(podCIDR, this.config.hasIpv6 === true ? podCIDRs?.[1] : undefined);
     for (const pod of this.pods.all()) pod.wake();

@@ -1,4 +1,5 @@
 import { type Lease, type Node, resources } from '#api';
+import { type Bus, createInProcessBus, heartbeatSubject } from '#bus';
 import { type Registry } from '#telemetry';
 import { FakeCluster, node, pod, type ReconcilerRun, startReconciler } from '#testing';
 import { NodeLifecycleReconciler } from './node-lifecycle.reconciler';
@@ -16,8 +17,8 @@ describe('node lifecycle', () => {
   let run: ReconcilerRun;
   let metrics: Registry;
 
-  const start = async (): Promise<void> => {
-    const config = { clientAs: () => cluster.client, clusterCidrs: ['10.244.0.0/16'] };
+  const start = async (bus?: Bus): Promise<void> => {
+    const config = { bus, clientAs: () => cluster.client, clusterCidrs: ['10.244.0.0/16'] };
     const dependencies = cluster.dependencies();
     ({ metrics } = dependencies);
     run = startReconciler(cluster, NodeLifecycleReconciler, { ...dependencies, config });
@@ -65,6 +66,36 @@ describe('node lifecycle', () => {
     cluster.edit(resources.nodes, 'n1', (object) => (object.status!.conditions = [{ type: 'Ready', status: 'True' }]));
     await run.settled();
     expect(taints('n1')).toEqual(['mine:NoSchedule']);
+  });
+
+  it.each([
+    { nodes: 30, silent: 20, seconds: 10, pauseMs: 0 },
+    { nodes: 120, silent: 1, seconds: 10, pauseMs: 20_000 },
+    { nodes: 120, silent: 40, seconds: 50, pauseMs: 20_000 },
+  ])('marks $silent of $nodes workers $seconds s after their last heartbeat on the bus', async (sizes) => {
+    const bus = createInProcessBus({ clock: cluster.clock, random: () => 0 });
+    const names = Array.from({ length: sizes.nodes }, (_, index) => `n${index}`);
+    const annotations = { 'nestor.dev/strict-lease': 'true', 'nestor.dev/heartbeat-timeout': '10' };
+    for (const name of names) {
+      const own = { ...lease(name), spec: { leaseDurationSeconds: 150 } };
+      cluster.add(node(name).ready(), { ...own, metadata: { ...own.metadata, annotations } });
+    }
+    await start(bus);
+    const beat = async (senders: string[], seconds: number): Promise<string[]> => {
+      for (let second = 0; second < seconds; second++) {
+        await pass(1_000);
+        for (const name of senders) bus.publish(heartbeatSubject('plain', `system:node:${name}`), {});
+        await run.settled();
+      }
+      return names.filter((name) => condition(name, 'Ready') !== 'True');
+    };
+    expect(await beat(names, 15)).toEqual([]);
+    expect(await beat(names.slice(sizes.silent), sizes.seconds - 1)).toEqual([]);
+    expect(await beat(names.slice(sizes.silent), 1)).toEqual(names.slice(0, sizes.silent));
+    const ask = () => bus.request(heartbeatSubject('receipt', 'system:node:n0'), {}, { deadlineMs: 1000 });
+    expect(await ask()).toEqual({ pauseMs: sizes.pauseMs });
+    await run.stop();
+    await expect(ask()).rejects.toMatchObject({ code: 'no-responders' });
   });
 
   it('taints a cordoned node', async () => {

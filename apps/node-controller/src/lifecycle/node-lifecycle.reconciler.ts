@@ -1,4 +1,5 @@
-import { type Lease, type Node, type Pod, resources, strictLeaseAnnotation } from '#api';
+import { busHeartbeatLease, type Lease, type Node, type Pod, resources, strictLeaseAnnotation } from '#api';
+import { smallClusterNodes } from '#bus';
 import { type ObjectClient } from '#client';
 import {
   deepEqualSemantic,
@@ -31,6 +32,7 @@ import { type Registry } from '#telemetry';
 import { type NodeControllerConfig } from '../config';
 import { AwakeClock } from './awake-clock';
 import { evictionIntervalMs, isNodeReady, zoneOf } from './eviction-pace';
+import { listenToHeartbeats } from './heartbeat-listener';
 import { desiredTaints, isEvicting } from './taints';
 import { unknownConditions } from './unknown-conditions';
 import { ZoneCensus } from './zone-census';
@@ -41,6 +43,8 @@ const DEFAULT_GRACE_MS = 50_000;
 const NODE = 'node-lifecycle/node';
 /** How often to check whether the pods of a failed node may be evicted now. */
 const EVICTION_CHECK_MS = 5000;
+/** If more workers of a large cluster fall silent together, probably their broker has failed, and they are reconnecting. */
+const MASS_SILENCE_NODES = 10;
 
 /**
  * Monitors nodes. A node without heartbeats for the grace period becomes `Unknown`; conditions become taints; pods of a node that is not
@@ -57,6 +61,8 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
   private readonly awake: AwakeClock;
   /** The last node of each zone whose pods were to be evicted, and when (monotonic). */
   private readonly evicted = new Map<string, { readonly node: string; readonly at: number }>();
+  /** Until this time of the `AwakeClock`, workers have the full grace period. */
+  private patientUntil = 0;
   private isAnyReady = false;
   private readonly metrics: ZoneMetrics;
   /** The current term of leadership; aborted when this replica does not lead. */
@@ -68,12 +74,12 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
     @InjectClient('node-controller') private readonly client: ObjectClient,
     @InjectRecorder('node-controller') private readonly recorder: EventRecorder,
     @InjectClock() private readonly clock: Clock,
-    @InjectConfig() config: NodeControllerConfig,
+    @InjectConfig() private readonly config: NodeControllerConfig,
     @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
     @InjectLister(resources.leases) private readonly leases: Lister<Lease>,
     @InjectInformer(resources.pods) private readonly pods: Informer<Pod>,
     @InjectRegistry() registry: Registry,
-    @InjectWatches() watches: Watches,
+    @InjectWatches() private readonly watches: Watches,
   ) {
     this.awake = new AwakeClock(clock);
     this.graceMs = config.gracePeriodMs ?? DEFAULT_GRACE_MS;
@@ -114,6 +120,15 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
     this.lastSeen.clear();
     this.evicted.clear();
     this.registered.clear();
+    if (this.config.bus === undefined) return;
+    listenToHeartbeats(this.config.bus, signal, {
+      isLargeCluster: () => this.registered.size > smallClusterNodes,
+      onHeartbeat: (name) => {
+        if (!this.lastSeen.has(name)) return;
+        if (this.silence(name) >= this.graceOf(name)) this.watches.queue.add(name);
+        this.sawLife(name);
+      },
+    });
   }
 
   async reconcile(node: Stored<Node>): Promise<ReconcileResult | void> {
@@ -122,7 +137,8 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
     if (!this.lastSeen.has(name)) this.sawLife(name);
     const silentFor = this.silence(name);
     const now = formatTime(this.clock.now());
-    const graceMs = this.graceOf(name);
+    const ownGraceMs = this.graceOf(name);
+    const graceMs = silentFor >= ownGraceMs && this.isMassSilence(node) ? this.graceMs : ownGraceMs;
     if (silentFor >= graceMs) {
       const conditions = unknownConditions(node, now);
       // The taints follow when the cache shows the new conditions.
@@ -190,8 +206,25 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
 
   private graceOfLease(lease: DeepReadonly<Lease> | undefined): number {
     if (lease?.metadata?.annotations?.[strictLeaseAnnotation] === undefined) return this.graceMs;
-    const leaseMs = (lease.spec?.leaseDurationSeconds ?? Infinity) * 1000;
-    return Math.min(leaseMs, this.graceMs);
+    const seconds = beatsOnBus(lease)
+      ? Number(lease.metadata.annotations[busHeartbeatLease.annotation]) || Infinity
+      : (lease.spec?.leaseDurationSeconds ?? Infinity);
+    return Math.min(seconds * 1000, this.graceMs);
+  }
+
+  /** Whether this silent node is one of many. That lasts for a grace period, since the last workers to reconnect are few. */
+  private isMassSilence(node: Stored<Node>): boolean {
+    const isLate = (one: Stored<Node>): boolean => {
+      const { name } = one.metadata;
+      return (
+        isNodeReady(one) && beatsOnBus(this.leases.get(LEASES, name)) && this.silence(name) > this.graceOf(name) / 2
+      );
+    };
+    if (this.registered.size <= smallClusterNodes || !isLate(node)) return false;
+    const now = this.awake.now();
+    if (now >= this.patientUntil && this.nodes.list().filter(isLate).length > MASS_SILENCE_NODES)
+      this.patientUntil = now + this.graceMs;
+    return now < this.patientUntil;
   }
 
   private sawLife(name: string): void {
@@ -234,6 +267,10 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
       }
     }
   }
+}
+
+function beatsOnBus(lease: DeepReadonly<Lease> | undefined): boolean {
+  return lease?.spec?.leaseDurationSeconds === busHeartbeatLease.durationSeconds;
 }
 
 function heartbeat(node: Stored<Node>): string | undefined {

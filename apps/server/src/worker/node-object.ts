@@ -1,4 +1,4 @@
-import { resources, type Taint } from '#api';
+import { busHeartbeatLease, resources, type Taint } from '#api';
 import { type ObjectClient } from '#client';
 import {
   findCondition,
@@ -69,11 +69,20 @@ async function readHeartbeat(client: ObjectClient, name: string): Promise<string
   return lease?.spec?.renewTime;
 }
 
-/** Whether an agent renews this node's Lease. Ready alone does not show that: it stays True for a while after the agent has stopped. */
+/** Whether an agent sends this node's heartbeats. Ready alone does not show that: it stays True for a while after the agent has stopped. */
 export async function hasRunningAgent(client: ObjectClient, name: string, signal: AbortSignal): Promise<boolean> {
-  const node = await ignoring(client.get(resources.nodes, { namespace: '', name }), 'NotFound');
-  if (findCondition(node?.status, 'Ready')?.status !== 'True') return false;
-  const last = await readHeartbeat(client, name);
+  const isReady = async (): Promise<boolean> => {
+    const node = await ignoring(client.get(resources.nodes, { namespace: '', name }), 'NotFound');
+    return findCondition(node?.status, 'Ready')?.status === 'True';
+  };
+  if (!(await isReady())) return false;
+  const lease = await ignoring(client.get(resources.leases, { namespace: 'kube-node-lease', name }), 'NotFound');
+  if (lease?.spec?.leaseDurationSeconds === busHeartbeatLease.durationSeconds) {
+    // Only the node controller gets this agent's heartbeats, and it marks a silent node within this time.
+    const timeoutMs = 1200 * Number(lease.metadata?.annotations?.[busHeartbeatLease.annotation] ?? 10);
+    return !(await pollUntil(systemClock, { timeoutMs, intervalMs: 500, signal }, async () => !(await isReady())));
+  }
+  const last = lease?.spec?.renewTime;
   const isRenewed = async (): Promise<boolean> => (await readHeartbeat(client, name)) !== last;
   return Boolean(await pollUntil(systemClock, { timeoutMs: HEARTBEAT_MS, intervalMs: 500, signal }, isRenewed));
 }

@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { resources } from '#api';
-import { type ControllerDependencies, runReconciler, WorkQueue } from '#controller';
+import { type ControllerDependencies, runReconciler, WorkQueue, ownNodeInformer } from '#controller';
 import { errorMessage, findCondition, ignoring, pollUntil, withTransitionTime } from '#machinery';
 import { computeWireGuard, overlayDeviceName, wireGuard, type WireGuardOptions, type WireGuardPlan } from '#network';
 import { type RunningComponent } from '#telemetry';
@@ -27,6 +27,7 @@ export class WireGuardOverlay implements RunningComponent {
   readonly name = 'overlay';
   private readonly stopping = new AbortController();
   private readonly nodes;
+  private readonly ownNode;
   private readonly queue: WorkQueue;
   private readonly running: Promise<void>;
   private readonly removeHandler: () => void;
@@ -48,10 +49,14 @@ export class WireGuardOverlay implements RunningComponent {
     const { informers, clock, random, logger } = deps;
     const { signal } = this.stopping;
     this.nodes = informers.informer(resources.nodes);
+    this.ownNode = ownNodeInformer(informers, options.nodeName);
     const queue = new WorkQueue({ clock, random, ...backoff });
     this.queue = queue;
     const enqueue = (): void => queue.add('compare');
-    this.removeHandler = this.nodes.addHandler({ onAdd: enqueue, onUpdate: enqueue, onDelete: enqueue });
+    const removals = [this.nodes, this.ownNode].map((one) =>
+      one.addHandler({ onAdd: enqueue, onUpdate: enqueue, onDelete: enqueue }),
+    );
+    this.removeHandler = () => removals.forEach((remove) => remove());
     this.nodes.waitFor(0).then(enqueue, (error: unknown) => {
       if (!signal.aborted) logger.error({ err: error }, 'the informer of the overlay has failed');
     });
@@ -135,7 +140,7 @@ export class WireGuardOverlay implements RunningComponent {
   private async publish(): Promise<void> {
     const { client, clock } = this.deps;
     const key = { namespace: '', name: this.options.nodeName };
-    const node = this.nodes.lister.list().find(({ metadata }) => metadata?.name === key.name);
+    const node = this.ownNode.lister.get('', key.name);
     if (node === undefined || this.message === undefined) return;
     const { relayAddress = '' } = this.options;
     const wanted = { [wireGuard.keyAnnotation]: this.state?.publicKey, [wireGuard.relayAnnotation]: relayAddress };

@@ -1,4 +1,4 @@
-import { type Resource, resources } from '#api';
+import { isSameNodeState, type Resource, resources, toPeerNode } from '#api';
 import { type Informer } from '#controller';
 import { type DeepReadonly, keyOf, type KubernetesObject } from '#machinery';
 import { fieldFilter } from '../../../../libs/controller/src/object-filter';
@@ -28,10 +28,17 @@ export function findDifference(actual: Objects, stored: Objects, isPartial = fal
   return missing.size === 0 ? undefined : `lacks ${[...missing.keys()].join(', ')}`;
 }
 
+/** An agent may keep an old version of a Node, if all that it uses of the stored version is the same. */
+function catchUp(node: Objects[number], stored: Objects, isPeer: boolean): Objects[number] {
+  const current = stored.find((other) => keyOf(other) === keyOf(node));
+  return current && isSameNodeState(node, isPeer ? toPeerNode(current) : current) ? current : node;
+}
+
 interface Cache {
   readonly name: string;
   readonly accepts: (object: Objects[number]) => boolean;
   readonly isPartial: boolean;
+  readonly mayLag: boolean;
 }
 
 /** The informers of all live processes. */
@@ -52,7 +59,12 @@ export class InformerCaches {
     const process = runningProcess();
     const name = `an informer for ${informer.resource.plural} in ${process.name}`;
     const accepts = fieldSelector === '' ? () => true : fieldFilter(fieldSelector);
-    this.caches.set(informer, { name, accepts, isPartial: isPartial || informer.resource === resources.secrets });
+    this.caches.set(informer, {
+      name,
+      accepts,
+      mayLag: informer.resource === resources.nodes && process.name.endsWith('/agent'),
+      isPartial: isPartial || informer.resource === resources.secrets,
+    });
     process.cleanUps.add(() => this.remove(informer));
   }
 
@@ -62,14 +74,18 @@ export class InformerCaches {
 
   /** At any time, a cache has exactly what the store had at the revision that the cache claims. */
   check(leastRevision = 0): void {
-    for (const [informer, { name, accepts, isPartial }] of this.caches) {
+    for (const [informer, { name, accepts, isPartial, mayLag }] of this.caches) {
       const revision = informer.revision();
       if (leastRevision === 0 && this.isUnchanged(informer)) continue;
       const stored = this.ledger.list(informer.resource, revision).filter(accepts);
       const problem =
         revision < leastRevision
           ? `has not reached revision ${leastRevision}`
-          : findDifference(informer.lister.list(), stored, isPartial);
+          : findDifference(
+              informer.lister.list().map((object) => (mayLag ? catchUp(object, stored, isPartial) : object)),
+              stored,
+              isPartial,
+            );
       if (problem !== undefined) this.kernel.fail('caches-agree', `at revision ${revision}, ${name} ${problem}`);
       this.checkedAt.set(informer, revision);
     }

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rbac } from '#api';
-import { apiSubject, base32, eventSubject, inboxPrefix } from '#bus';
+import { apiSubject, base32, eventSubject, heartbeatSubject, inboxPrefix } from '#bus';
 import { logSubject } from '#bus/log-batches';
 import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
 import { createBusKey, ensureBusOperator } from '#pki';
@@ -105,15 +105,21 @@ describe('credentials for the bus', () => {
     expect(nats.sub.allow).toContain(eventSubject('apps', 'deployments'));
   });
 
-  it('allow a node to read the events of its own pods', async () => {
+  it('allow a node to read the events of its own pods and Node', async () => {
     const { nats } = claimsOf(await ask('system:node:one'));
     const streams = nats.sub.allow.filter((subject) => subject.includes('.node.'));
-    expect(streams).toEqual([`${eventSubject('', 'pods')}.node.${base32('one')}`]);
+    expect(streams).toEqual(['pods', 'nodes'].map((plural) => `${eventSubject('', plural)}.node.${base32('one')}`));
   });
 
-  it('allow a node to send its own usage reports and logs only', async () => {
+  it('allow a node to send its own heartbeats, usage reports and logs only', async () => {
     const { nats } = claimsOf(await ask('system:node:one'));
-    expect(nats.pub.allow).toEqual([apiSubject('system:node:one'), usageSubject('one'), logSubject('one')]);
+    expect(nats.pub.allow).toEqual([
+      apiSubject('system:node:one'),
+      heartbeatSubject('plain', 'system:node:one'),
+      heartbeatSubject('receipt', 'system:node:one'),
+      usageSubject('one'),
+      logSubject('one'),
+    ]);
     expect(nats.sub.allow).not.toContain(usageSubject());
   });
 

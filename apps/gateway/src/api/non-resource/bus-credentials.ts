@@ -1,5 +1,5 @@
-import { type DeclaredRole } from '#api';
-import { base32, eventSubject, idleSubject, inboxPrefix, requestSubjects } from '#bus';
+import { type DeclaredRole, peerView, resources as builtIn } from '#api';
+import { eventSubject, heartbeatSubject, idleSubject, inboxPrefix, nodeSubject, requestSubjects } from '#bus';
 import { componentLogSubject, logQueue, logReadySubject, logSubject } from '#bus/log-batches';
 import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
 import { type UserInfo } from '#kinds';
@@ -18,6 +18,9 @@ import { readServerUrls } from '../../core/server-urls';
 
 const lifetimeMs = 24 * 3600_000;
 const nodePrefix = 'system:node:';
+const nodesSubject = eventSubject('', 'nodes');
+/** Nodes ask for the list of servers less often in a larger cluster. */
+const [POLL_MS_PER_NODE, LONGEST_POLL_MS] = [50, 60_000];
 const longestBody = 64 << 10;
 
 export interface BusCredentialsOptions extends NonNullable<GatewayConfig['bus']> {
@@ -31,7 +34,7 @@ export interface BusCredentialsOptions extends NonNullable<GatewayConfig['bus']>
 /**
  * `POST {"publicKey": "U…"}` answers `{"token": …, "expiresAt": …, "servers": […]}`: a credential for the sender that
  * is valid for a day. With it the sender may make requests as itself and the users that it may act as, and subscribe to
- * the event streams of resources that it may watch. A node may publish its usage reports and send its logs. Users that may
+ * the event streams of resources that it may watch. A node may publish its heartbeats and usage reports, and send its logs. Users that may
  * `get` `nodes/metrics` may subscribe to the reports of all nodes and read the metrics of all components, and those that may `get` `nodes/log`
  * receive their logs.
  *
@@ -46,7 +49,10 @@ export function busCredentialsRoute(options: BusCredentialsOptions): PathRoute {
     const actsAs = options.actsAs(user.name) ?? (isNode(user) ? [] : undefined);
     if (actsAs === undefined) throw notForYou(user);
     const servers = await serversOf(options);
-    if (isList) return jsonResult(200, servers);
+    if (isList) {
+      const pollMs = Math.min(LONGEST_POLL_MS, POLL_MS_PER_NODE * options.table.require(builtIn.nodes).cache.size);
+      return jsonResult(200, { ...servers, ...(isNode(user) && { pollMs }) });
+    }
     const publicKey = await publicKeyOf(request);
     const expiresAt = options.clock.now() + lifetimeMs;
     const token = await issueBusToken(options.accountSeed, {
@@ -96,7 +102,9 @@ function permissionsOf(user: UserInfo, actsAs: readonly string[], options: BusCr
   }
   if (isNode(user)) {
     const node = user.name.slice(nodePrefix.length);
-    streams.push(`${eventSubject('', 'pods')}.node.${base32(node)}`);
+    streams.push(nodeSubject('pods', node), nodeSubject('nodes', node));
+    if (seesAll || streams.includes(nodesSubject)) streams.push(`${nodesSubject}.${peerView}`);
+    publish.push(heartbeatSubject('plain', user.name), heartbeatSubject('receipt', user.name));
     publish.push(usageSubject(node), logSubject(node));
     streams.push(logReadySubject);
   } else {
@@ -113,8 +121,10 @@ function permissionsOf(user: UserInfo, actsAs: readonly string[], options: BusCr
     streams.push(`${logSubject()} ${logQueue}`);
     publish.push(logReadySubject);
   }
+  const monitorsNodes = actsAs.includes(componentUsers.controller('node-controller'));
+  if (monitorsNodes) streams.push(heartbeatSubject('plain'), heartbeatSubject('receipt'));
   return {
-    ...(receivesLogs ? { respondsWithinMs: 60_000 } : {}),
+    ...(receivesLogs || monitorsNodes ? { respondsWithinMs: 60_000 } : {}),
     publish,
     subscribe: [`${inboxPrefix(user.name)}.>`, idleSubject, ...new Set(streams)],
   };

@@ -1,5 +1,5 @@
 import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
-import { resources } from '#api';
+import { isSameNodeState, resources } from '#api';
 import { appendTo, backoffMs, type Clock, errorMessage, getOrCreate, type Timer } from '#machinery';
 import { type KeyValueStore, StoreError, type Watch, type WatchBatch, WatchHandlerError } from '#store';
 import { type Logger } from '#telemetry';
@@ -12,6 +12,7 @@ import { type SimilarObjects, type VersionedObject } from './versioned-object';
 
 const root = '/registry/';
 const leasePrefix = resourceKeyPrefix(resources.leases.group, resources.leases.plural);
+const nodePrefix = resourceKeyPrefix('', resources.nodes.plural);
 /** Key with which API servers coordinate compaction. Same name as upstream's, so that both can share a store. */
 export const compactionKey = 'compact_rev_key';
 /**
@@ -60,7 +61,7 @@ export class CacheFeed implements OnModuleInit, OnApplicationShutdown {
     return this.reached;
   }
 
-  /** The revision of the last change to an object other than a Lease, or of the last reload of the caches. */
+  /** The revision of the last change or reload of the caches. Leases and the times of Nodes' reports do not count. */
   get idleSince(): number {
     return this.lastChange;
   }
@@ -203,9 +204,13 @@ export class CacheFeed implements OnModuleInit, OnApplicationShutdown {
       if (kv.key === compactionKey) this.forget(Number(Buffer.from(kv.value).toString()));
       const prefix = resourcePrefix(kv.key);
       if (prefix === undefined) continue;
-      if (prefix !== leasePrefix) this.lastChange = kv.modRevision;
       const cache = this.cache(prefix);
       const event = type === 'put' ? this.put(cache, kv) : cache.remove(kv.key, kv.modRevision);
+      const isNodeReport =
+        prefix === nodePrefix &&
+        event?.type === 'MODIFIED' &&
+        isSameNodeState(event.object.object, event.previous?.object ?? {});
+      if (prefix !== leasePrefix && !isNodeReport) this.lastChange = kv.modRevision;
       if (event === undefined) continue;
       appendTo(changed, cache, event);
     }

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { Controller, Inject, Module, UseFilters, UseGuards } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { Ctx, MessagePattern, type MicroserviceOptions, Payload } from '@nestjs/microservices';
+import { toPeerNode } from '#api';
 import { type Bus, type EventMessage, type Payload as Message } from '#bus';
 import { BusServer } from '#bus/nest';
 import { badRequest, type Clock, decodeJson, encodeJson, waitAtMost } from '#machinery';
@@ -14,7 +15,8 @@ import { type AuditTrail } from '../../core/request/request-audit';
 import { joinBatch } from '../../core/request/request-batch';
 import { readBusRequest } from './bus-request';
 import { ErrorFilter } from './error.filter';
-import { replay } from './replay';
+import { toPeerReplay, wantsPeerView } from './peer-view';
+import { replay, ReplayBudget } from './replay';
 import { type BusRequestContext, type BusRequestOptions, OPTIONS, type Reply } from './request-context';
 import { SenderGuard } from './sender.guard';
 import { Senders } from './senders';
@@ -34,6 +36,8 @@ export interface RunningBusServer {
 @UseGuards(SenderGuard)
 @UseFilters(ErrorFilter)
 class BusRequests {
+  private readonly replays = new ReplayBudget();
+
   constructor(
     @Inject(OPTIONS) private readonly options: BusRequestOptions,
     private readonly senders: Senders,
@@ -62,11 +66,13 @@ class BusRequests {
         await audit.receive(request.user);
         request.audit = audit;
       }
+      if (request.query.has('watch') && request.user.groups.includes('system:nodes'))
+        this.replays.take(performance.now());
       const result = await api.handle(request);
       const reply =
         result.type === 'watch'
           ? { status: 200, body: await replayWhenReached(result, request, feed) }
-          : toPayload(result);
+          : toPayload(result, request);
       status = reply.status;
       audit?.respond(result, () => encodeJson(reply.body));
       return reply;
@@ -118,7 +124,8 @@ async function replayWhenReached(
   const from = Number(request.query.get('resourceVersion'));
   if (from > 0) await feed.waitFor(from, replayWaitMs);
   await convertHistory(watch, from);
-  return replay(watch, from, () => feed.revision);
+  const interval = replay(watch, from, () => feed.revision);
+  return wantsPeerView(request, watch.resource) ? toPeerReplay(interval, watch.resource) : interval;
 }
 
 /** Lets a webhook convert the objects of a replay, during which nothing can be awaited. */
@@ -137,14 +144,20 @@ async function convertHistory({ resource }: WatchResult, from: number): Promise<
 /**
  * Objects are sent without a copy: they are frozen, and shared with the cache if caller and gateway run in one process.
  */
-function toPayload(result: Exclude<ApiResult, WatchResult>): { status: number; body: unknown } {
+function toPayload(result: Exclude<ApiResult, WatchResult>, request: ApiRequest): { status: number; body: unknown } {
   switch (result.type) {
     case 'object':
       return { status: result.status, body: result.object };
     case 'list': {
       const { resource, metadata, items } = result;
       const { apiVersion, definition } = resource;
-      const body = { kind: definition.listKind, apiVersion, metadata, items: items.map(({ object }) => object) };
+      const isTrimmed = wantsPeerView(request, resource);
+      const body = {
+        kind: definition.listKind,
+        apiVersion,
+        metadata,
+        items: items.map(({ object }) => (isTrimmed ? toPeerNode(object) : object)),
+      };
       return { status: 200, body };
     }
     case 'raw':

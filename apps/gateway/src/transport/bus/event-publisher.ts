@@ -5,30 +5,36 @@ import {
   type OnApplicationBootstrap,
   type OnApplicationShutdown,
 } from '@nestjs/common';
-import { type Lease, resources } from '#api';
+import { type Lease, peerView, resources } from '#api';
 import {
   type Bus,
   type BusSubscription,
   type EventMessage,
   type ObjectEvent,
-  base32,
   eventSubject,
   idleSubject,
   isEventMessage,
+  nodeSubject,
+  smallClusterNodes,
 } from '#bus';
 import { type LeaderElector, LoopSupervisor } from '#controller';
-import { appendTo, type Clock, delay, untilNextPeriod } from '#machinery';
+import { appendTo, type Clock, delay, getOrCreate, untilNextPeriod } from '#machinery';
 import { CacheFeed } from '../../core/cache/cache-feed';
 import { type CacheEvent } from '../../core/cache/resource-cache';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { type ServedResource } from '../../core/resources/served-resource';
 import { BUS, CLOCK, ELECTOR } from '../../core/tokens';
+import { concernsPeers, toPeerEvent } from './peer-view';
 import { publishedObject } from './published-object';
 
 /** Interval between heartbeats: empty intervals that show that no event was lost. */
 const heartbeatMs = 1000;
 const everyEvent = 'nestor.event.>';
 const leaseSubject = eventSubject(resources.leases.group, resources.leases.plural);
+const nodesSubject = eventSubject('', 'nodes');
+const peersSubject = `${nodesSubject}.${peerView}`;
+/** In a large cluster, the streams of single nodes get one in so many heartbeats. Informers allow five seconds of silence. */
+const nodeBeatRatio = 3;
 /** Larger intervals are announced without their events. Informers then request a replay, which comes in parts. */
 const maximumBytes = 512 << 10;
 
@@ -38,7 +44,7 @@ interface SizedEvent {
   readonly bytes: number;
 }
 
-/** An event stream: of a resource, or of the pods on one node. */
+/** An event stream: of a resource, or of the part that concerns one node. */
 interface Stream {
   readonly subject: string;
   prev: number;
@@ -54,7 +60,9 @@ interface Stream {
 @Injectable()
 export class EventPublisher implements OnApplicationBootstrap, BeforeApplicationShutdown, OnApplicationShutdown {
   private readonly streams: { resource: ServedResource; stream: Stream; unsubscribe: () => void }[] = [];
-  private readonly nodeStreams = new Map<string, Stream>();
+  /** For pods and for Nodes: the streams by node name. */
+  private readonly nodeStreams = new Map<ServedResource, Map<string, Stream>>();
+  private beats = 0;
   /** While on standby: the end of the last interval received, by subject. */
   private readonly heard = new Map<string, number>();
   private listening: BusSubscription | undefined;
@@ -123,15 +131,12 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
    * Opens all streams. Each begins with the events after the last interval received on it, if the cache still has them.
    */
   private takeOver(): void {
-    const pods = this.table.require(resources.pods);
+    this.nodeStreams.set(this.table.require(resources.pods), new Map());
+    this.nodeStreams.set(this.table.require(resources.nodes), new Map());
     this.followTable();
     this.followNodes();
-    for (const [node, stream] of this.nodeStreams) {
-      this.send(
-        stream,
-        this.missed(pods, stream)?.filter((event) => nodeOf(event) === node),
-      );
-    }
+    for (const [resource, byNode] of this.nodeStreams)
+      for (const [node, stream] of byNode) this.send(stream, this.missed(resource, stream, node));
     // Streams opened later start at the current revision.
     this.heard.clear();
     this.lastFullBeat = undefined;
@@ -151,6 +156,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
       // All versions of a resource share one stream.
       if (verbs.includes('watch') && !served.has(subject)) served.set(subject, resource);
     }
+    served.set(peersSubject, this.table.require(resources.nodes));
     if (this.hasPolicies) {
       for (const view of this.table.views)
         served.set(eventSubject(view.definition.group, view.definition.plural), view);
@@ -168,16 +174,17 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   }
 
   private publishResource(resource: ServedResource, stream: Stream): void {
-    const isPods = resource === this.table.require(resources.pods);
+    const byNode = stream.subject === peersSubject ? undefined : this.nodeStreams.get(resource);
     const isPolicies = resource === this.table.require(resources.networkPolicies);
     this.send(stream, this.missed(resource, stream));
     const unsubscribe = resource.cache.subscribe({
       onEvents: (events) => {
         // Most writes are Events, which usually have no informer. A later one begins with a list.
-        const isWanted = isPods || this.bus.hasSubscribers?.(stream.subject) !== false;
-        const published = isWanted ? toEvents(resource, events) : undefined;
+        const isWanted = byNode !== undefined || this.bus.hasSubscribers?.(stream.subject) !== false;
+        const published = isWanted ? toEvents(resource, stream, events) : undefined;
+        if (published?.length === 0) return;
         this.send(stream, published);
-        if (isPods && published !== undefined) this.publishToNodes(published);
+        if (byNode && published) this.publishToNodes(resource, published);
         if (isPolicies) this.followTable();
         // A newly elected controller waits until its informers reach the revision of its Lease. Informers of version 0.1.0 do not
         // read `idleSubject`, so send the next heartbeat on every stream.
@@ -186,7 +193,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
       // The next interval starts at the caches' current revision. Informers detect the gap and request a replay.
       onReset: () => {
         stream.prev = this.feed.revision;
-        if (isPods) for (const node of this.nodeStreams.values()) node.prev = this.feed.revision;
+        for (const node of byNode?.values() ?? []) node.prev = this.feed.revision;
         if (isPolicies) this.followTable();
       },
     });
@@ -194,7 +201,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   }
 
   private open(subject: string): Stream {
-    const subjects = subject === leaseSubject ? [subject] : [subject, idleSubject];
+    const subjects = [leaseSubject, nodesSubject].includes(subject) ? [subject] : [subject, idleSubject];
     const ends = subjects.flatMap((one) => this.heard.get(one) ?? []);
     const { revision } = this.feed;
     return { subject, prev: ends.length === 0 ? revision : Math.min(Math.max(...ends), revision) };
@@ -204,42 +211,52 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
    * The events since the stream's last interval. Empty if the cache no longer has them; the next interval then leaves a
    * gap.
    */
-  private missed(resource: ServedResource, stream: Stream): readonly SizedEvent[] | undefined {
+  private missed(resource: ServedResource, stream: Stream, node?: string): readonly SizedEvent[] | undefined {
     const events = resource.cache.eventsAfter(stream.prev);
     if (events === undefined) stream.prev = this.feed.revision;
-    return toEvents(resource, events ?? []);
+    return toEvents(
+      resource,
+      stream,
+      events?.filter(({ object }) => node === undefined || nodeOf(resource, object.object) === node) ?? [],
+    );
   }
 
   private beat(): void {
     const { revision, idleSince } = this.feed;
-    if (this.lastFullBeat !== undefined && idleSince <= this.lastFullBeat) {
-      this.bus.publish(idleSubject, this.emptyInterval(this.lastFullBeat, revision));
-      for (const { stream } of this.streams) if (stream.subject === leaseSubject) this.send(stream, []);
-      return;
-    }
-    this.lastFullBeat = revision;
+    if (this.lastFullBeat !== undefined && idleSince <= this.lastFullBeat) return this.beatIdle(this.lastFullBeat);
     for (const { stream } of this.streams) this.send(stream, []);
+    const isLarge = this.table.require(resources.nodes).cache.size > smallClusterNodes;
+    if (isLarge && this.beats++ % nodeBeatRatio !== 0) return;
+    this.lastFullBeat = revision;
     this.followNodes();
-    for (const stream of this.nodeStreams.values()) this.send(stream, []);
+    for (const byNode of this.nodeStreams.values()) for (const stream of byNode.values()) this.send(stream, []);
   }
 
-  /** Keeps a stream for each node, even if nothing happens to its pods. */
+  private beatIdle(since: number): void {
+    const active = this.streams.filter(
+      ({ stream: { subject, prev } }) => subject === leaseSubject || (subject === nodesSubject && prev > since),
+    );
+    const interval = this.emptyInterval(since, this.feed.revision);
+    const hasNodeReports = active.some(({ stream }) => stream.subject === nodesSubject);
+    this.bus.publish(idleSubject, hasNodeReports ? { ...interval, hasNodeReports } : interval);
+    for (const { stream } of active) this.send(stream, []);
+  }
+
+  /** Keeps the streams of each node, even if nothing happens on them. */
   private followNodes(): void {
     const nodes = this.table.require(resources.nodes);
-    for (const { object } of nodes.cache.range(nodes.cache.prefix)) this.nodeStream(object.metadata?.name ?? '');
-    for (const name of this.nodeStreams.keys()) {
-      if (nodes.cache.get(nodes.key('', name)) === undefined) this.nodeStreams.delete(name);
+    for (const [resource, byNode] of this.nodeStreams) {
+      for (const { object } of nodes.cache.range(nodes.cache.prefix))
+        this.nodeStream(resource, object.metadata?.name ?? '');
+      for (const name of byNode.keys()) if (nodes.cache.get(nodes.key('', name)) === undefined) byNode.delete(name);
     }
   }
 
-  private nodeStream(node: string, prev?: number): Stream {
-    let stream = this.nodeStreams.get(node);
-    if (stream === undefined) {
-      stream = this.open(`nestor.event.core.pods.node.${base32(node)}`);
-      if (prev !== undefined) stream.prev = prev;
-      this.nodeStreams.set(node, stream);
-    }
-    return stream;
+  private nodeStream(resource: ServedResource, node: string, prev?: number): Stream {
+    return getOrCreate(this.nodeStreams.get(resource)!, node, () => {
+      const stream = this.open(nodeSubject(resource.definition.plural, node));
+      return { ...stream, prev: prev ?? stream.prev };
+    });
   }
 
   /** @param sized undefined if readers must request a replay */
@@ -261,16 +278,16 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
     return this.empty;
   }
 
-  /** Publishes pod events on the streams of the pods' nodes. */
-  private publishToNodes(events: readonly SizedEvent[]): void {
+  /** Publishes events on the streams of the nodes that they concern. */
+  private publishToNodes(resource: ServedResource, events: readonly SizedEvent[]): void {
     const byNode = new Map<string, SizedEvent[]>();
     for (const sized of events) {
-      const node = nodeOf(sized);
+      const node = nodeOf(resource, sized.event.object);
       if (node === '') continue;
       appendTo(byNode, node, sized);
     }
     for (const [node, list] of byNode) {
-      const stream = this.nodeStream(node, (list[0]?.event.revision ?? 1) - 1);
+      const stream = this.nodeStream(resource, node, (list[0]?.event.revision ?? 1) - 1);
       this.send(stream, list);
     }
   }
@@ -281,12 +298,22 @@ function changesHolder({ object, previous }: CacheEvent): boolean {
   return before?.spec?.holderIdentity !== after.spec?.holderIdentity;
 }
 
-function nodeOf({ event }: SizedEvent): string {
-  return (event.object as { spec?: { nodeName?: string } }).spec?.nodeName ?? '';
+function nodeOf({ definition }: ServedResource, object: ObjectEvent['object']): string {
+  if (definition === resources.nodes) return object.metadata?.name ?? '';
+  return (object as { spec?: { nodeName?: string } }).spec?.nodeName ?? '';
 }
 
 /** Undefined if a webhook must convert an object before. The replay that readers then request waits for it. */
-function toEvents(resource: ServedResource, events: readonly CacheEvent[]): readonly SizedEvent[] | undefined {
+function toEvents(
+  resource: ServedResource,
+  { subject }: Stream,
+  events: readonly CacheEvent[],
+): readonly SizedEvent[] | undefined {
+  if (subject === peersSubject)
+    return events
+      .filter(concernsPeers)
+      .map(toPeerEvent)
+      .map((event) => ({ event, bytes: Buffer.byteLength(JSON.stringify(event)) }));
   if (!events.every(({ object }) => resource.isPrepared(object))) return undefined;
   return events.map((event) => toEvent(resource, event));
 }

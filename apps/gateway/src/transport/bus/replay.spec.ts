@@ -5,6 +5,7 @@ import { createInformerFactory } from '#controller';
 import { systemClock } from '#machinery';
 import { silentLogger } from '#telemetry';
 import { type Harness, startHarness } from '../../testing/harness';
+import { ReplayBudget } from './replay';
 
 describe('replays on the bus', () => {
   let harness: Harness;
@@ -112,4 +113,12 @@ describe('replays on the bus', () => {
     const path = '/api/v1/configmaps?watch=true&resourceVersion=1';
     await expect(stranger.raw({ method: 'GET', path })).rejects.toMatchObject({ code: 403 });
   });
+});
+
+it('refuses the replays of nodes beyond 500 a second', () => {
+  const budget = new ReplayBudget();
+  for (const start of [5_000, 6_000]) {
+    for (let count = 0; count < 500; count++) budget.take(start + count);
+    expect(() => budget.take(start + 999)).toThrow('too many nodes');
+  }
 });

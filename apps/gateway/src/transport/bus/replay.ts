@@ -1,5 +1,5 @@
 import { type EventMessage, type ObjectEvent } from '#bus';
-import { ApiError, type Status, badRequest } from '#machinery';
+import { ApiError, type Status, badRequest, tooManyRequests } from '#machinery';
 import { type WatchEvent, type WatchResult } from '../../core/request/api-result';
 import { VersionedObject } from '../../core/cache/versioned-object';
 import { publishedObject } from './published-object';
@@ -7,6 +7,22 @@ import { publishedObject } from './published-object';
 /** Events per response. The caller requests the rest with another replay. */
 const maximumEvents = 1000;
 const maximumBytes = 512 << 10;
+
+const nodeReplaysPerSecond = 500;
+
+/** Limits the replays of all nodes together, so that other requests are served when thousands of nodes reconnect. */
+export class ReplayBudget {
+  private second = 0;
+  private used = 0;
+
+  /** @throws TooManyRequests, after which informers back off */
+  take(nowMs: number): void {
+    const second = Math.floor(nowMs / 1000);
+    this.used = second === this.second ? this.used + 1 : 1;
+    this.second = second;
+    if (this.used > nodeReplaysPerSecond) throw tooManyRequests('too many nodes are catching up, try again later', 1);
+  }
+}
 
 /**
  * The events after revision `from`, as one interval. On the bus a watch request is served with this replay; later
