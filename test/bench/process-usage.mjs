@@ -16,3 +16,10 @@ export function cpuMilliseconds(pids) {
 export function bytesWritten(pid) {
   return Number(/^wchar: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))[1]);
 }
+
+/** Of a process and its descendants, including those that have ended. The resolution is 10 ms. */
+export function treeCpuMilliseconds(pid) {
+  const ticks = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ').slice(11, 15);
+  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? [];
+  return [...ticks.map((count) => count * 10), ...children.map(treeCpuMilliseconds)].reduce((sum, ms) => sum + ms);
+}

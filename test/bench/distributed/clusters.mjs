@@ -2,7 +2,7 @@
 // by NATS with mutual TLS. Both have their store on disk and simulated pods.
 import { execFileSync, fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -30,6 +30,14 @@ export async function ask(child, message) {
 class Processes {
   directory = mkdtempSync(join(tmpdir(), 'nestor-bench-'));
   children = new Map();
+
+  /** Starts a process whose output goes to `<name>.log`. */
+  run(name, [program, ...args], env = {}) {
+    const log = openSync(join(this.directory, `${name}.log`), 'a');
+    const child = spawn(program, args, { env: { PATH: process.env.PATH, ...env }, stdio: ['ignore', log, log] });
+    this.children.set(name, child);
+    return child;
+  }
 
   async stop() {
     for (const child of [...this.children.values()].reverse()) {
@@ -64,22 +72,31 @@ export async function startOneProcess() {
   }
 }
 
-export async function startProcesses() {
+/**
+ * @param nodes how many node agents to start, each in its own process
+ * @param spareNodes names of more nodes, which only get certificates; the caller starts them with `agentSettings(name)`
+ * @param usesEtcd whether real etcd replaces the store
+ * @param settings environment variables for all components
+ */
+export async function startProcesses({ nodes = NODES, spareNodes = [], usesEtcd = false, settings = {} } = {}) {
   const cluster = new Processes();
   try {
-    return await startOn(cluster, await freePorts(6 + elected.length + NODES));
+    const names = Array.from({ length: nodes }, (_, i) => `node-${i}`);
+    const ports = await freePorts(8 + elected.length + nodes);
+    return await startOn(cluster, ports, { nodes: names, spareNodes, usesEtcd, settings });
   } catch (error) {
     await cluster.stop();
     throw error;
   }
 }
 
-async function startOn(cluster, [nats, store, gateway, ...healthPorts]) {
+async function startOn(cluster, ports, { nodes, spareNodes, usesEtcd, settings }) {
+  const [nats, natsMonitor, store, storePeer, gateway, ...healthPorts] = ports;
   const { directory, children } = cluster;
   const server = `https://127.0.0.1:${gateway}`;
-  const nodes = Array.from({ length: NODES }, (_, i) => `node-${i}`);
+  const allNodes = [...nodes, ...spareNodes];
   const pki = join(directory, 'pki');
-  const init = ['pki', 'init', '--directory', pki, '--gateway-host', '127.0.0.1', '--node', nodes.join(',')];
+  const init = ['pki', 'init', '--directory', pki, '--gateway-host', '127.0.0.1', '--node', allNodes.join(',')];
   execFileSync(join(root, 'bin/nestor'), [...init, '--server', server, '--nats-port', String(nats)], { stdio: 'pipe' });
   const file = (folder, name) => join(pki, folder, name);
   const tls = (folder, base = 'tls') => ({
@@ -93,20 +110,29 @@ async function startOn(cluster, [nats, store, gateway, ...healthPorts]) {
     CLIENT_CA_FILE: file(folder, 'ca.crt'),
   });
   const ready = [];
-  const run = (name, command, env) => {
-    const log = openSync(join(directory, `${name}.log`), 'a');
-    children.set(
-      name,
-      spawn(command[0], command.slice(1), { env: { PATH: process.env.PATH, ...env }, stdio: ['ignore', log, log] }),
-    );
-  };
   const app = (name, env, path = name) => {
     const health = `127.0.0.1:${healthPorts.pop()}`;
-    run(name, [process.execPath, join(root, `dist/apps/${path}/main.js`)], { HEALTH_ADDRESS: health, ...env });
+    const command = [process.execPath, join(root, `dist/apps/${path}/main.js`)];
+    cluster.run(name, command, { HEALTH_ADDRESS: health, ...settings, ...env });
     ready.push([name, `http://${health}/readyz`]);
   };
-  run('nats', ['nats-server', '-c', file('nats', 'nats.conf')], {});
-  app('store', { STORE_DATA_DIR: join(directory, 'store'), LISTEN_ADDRESS: `127.0.0.1:${store}`, ...serving('store') });
+  appendFileSync(file('nats', 'nats.conf'), `http: "127.0.0.1:${natsMonitor}"\n`);
+  cluster.run('nats', ['nats-server', '-c', file('nats', 'nats.conf')]);
+  const storeDir = join(directory, 'store');
+  if (usesEtcd) {
+    cluster.run('etcd', ['etcd', '--logger=zap'], {
+      ETCD_DATA_DIR: storeDir,
+      ETCD_LISTEN_CLIENT_URLS: `https://127.0.0.1:${store}`,
+      ETCD_ADVERTISE_CLIENT_URLS: `https://127.0.0.1:${store}`,
+      ETCD_LISTEN_PEER_URLS: `http://127.0.0.1:${storePeer}`,
+      ETCD_CERT_FILE: file('store', 'tls.crt'),
+      ETCD_KEY_FILE: file('store', 'tls.key'),
+      ETCD_TRUSTED_CA_FILE: file('store', 'ca.crt'),
+      ETCD_CLIENT_CERT_AUTH: 'true',
+    });
+  } else {
+    app('store', { STORE_DATA_DIR: storeDir, LISTEN_ADDRESS: `127.0.0.1:${store}`, ...serving('store') });
+  }
   app('gateway', {
     ...tls('gateway', 'client'),
     ...serving('gateway'),
@@ -124,18 +150,21 @@ async function startOn(cluster, [nats, store, gateway, ...healthPorts]) {
     app(name, { API_SERVERS: server, ...tls(name), ...Object.fromEntries(keyFiles) });
   }
   app('dns', { API_SERVERS: server, ...tls('dns'), LISTEN_ADDRESS: '127.0.0.1:0' });
-  for (const node of nodes) {
+  const agentSettings = (node) => {
     const dataDir = join(directory, `data-${node}`);
     mkdirSync(dataDir);
-    const env = {
+    return {
+      ...settings,
+      ...tls(`node-${node}`),
+      API_SERVERS: server,
       NODE_NAME: node,
       NODE_IP: '127.0.0.1',
       RUNTIME: 'fake',
       DATA_DIR: dataDir,
       LISTEN_ADDRESS: '127.0.0.1:0',
     };
-    app(`node-agent ${node}`, { API_SERVERS: server, ...tls(`node-${node}`), ...env }, 'node-agent');
-  }
+  };
+  for (const node of nodes) app(`node-agent ${node}`, agentSettings(node), 'node-agent');
   for (const [name, url] of ready) await untilReady(name, url, children.get(name));
   const informers = async () => {
     const certificate = {
@@ -148,7 +177,13 @@ async function startOn(cluster, [nats, store, gateway, ...healthPorts]) {
     children.set('informers', child);
     return child;
   };
-  return Object.assign(cluster, { server, kubeconfig: readFileSync(file('admin', 'kubeconfig'), 'utf8'), informers });
+  return Object.assign(cluster, {
+    server,
+    kubeconfig: readFileSync(file('admin', 'kubeconfig'), 'utf8'),
+    informers,
+    agentSettings,
+    natsMonitor: `http://127.0.0.1:${natsMonitor}`,
+  });
 }
 
 async function untilReady(name, url, child) {
