@@ -57,7 +57,7 @@ test('a machine reports at multiples of 15 s on the wall clock, and its traffic 
     await settle();
   }
   expect(reports.map(({ report }) => report.traffic !== undefined)).toEqual([true, false, false, false, true]);
-  expect(reports.map(({ report }) => report.machine!.time % 15_000)).toEqual([0, 0, 0, 0, 0]);
+  expect(reports.map(({ report }) => report.machine.time % 15_000)).toEqual([0, 0, 0, 0, 0]);
   await reporter.onModuleDestroy();
   await bus.close();
 });

@@ -20,7 +20,9 @@ describe('an idle worker', () => {
 
   beforeEach(async () => {
     harness = new AgentHarness();
-    harness.bus.subscribe(heartbeatSubject('plain'), () => void heartbeats++);
+    harness.bus.subscribe(heartbeatSubject('plain'), () => {
+      heartbeats++;
+    });
     await harness.start({ leaseDurationSeconds: 10, sendsBusHeartbeats: true });
   });
   afterEach(() => harness.stop());

@@ -94,7 +94,7 @@ describe('node lifecycle', () => {
     expect(await beat(names.slice(sizes.silent), 1)).toEqual(names.slice(0, sizes.silent));
     const ask = () => bus.request(heartbeatSubject('receipt', 'system:node:n0'), {}, { deadlineMs: 1000 });
     expect(await ask()).toEqual({ pauseMs: sizes.pauseMs });
-    await run.stop();
+    run.stop();
     await expect(ask()).rejects.toMatchObject({ code: 'no-responders' });
   });
 
