@@ -3,7 +3,7 @@
 #   docker compose up --build --detach
 #   export KUBECONFIG=$PWD/.nestor-compose/admin/kubeconfig
 #
-# Works with Compose v2 and docker-compose 1.29.
+# Works with Compose v2 and docker-compose 1.29. docker-compose.etcd.yml replaces the store with etcd.
 
 x-image: &image
   image: ${NESTOR_IMAGE:-nestor:local}

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
@@ -27,6 +28,12 @@ type KeyPairOf = StoreProcess['keyPair'];
 export async function openMember(process: StoreProcess, limits: Partial<DiskStoreOptions>): Promise<DiskStore> {
   const { clock, keyPair, logger, metrics, random, settings, signal } = process;
   const directory = resolve(settings.STORE_DATA_DIR);
+  // Starting with an empty store would make the nodes remove all pods.
+  if (existsSync(resolve(directory, 'member'))) {
+    throw new Error(
+      `${directory} belongs to etcd, as its folder "member" shows; run etcd, or choose another STORE_DATA_DIR`,
+    );
+  }
   const lock = await holdHostMutex(`store ${directory}`);
   if (lock === undefined) throw new Error(`another process uses the store in ${directory}`);
   process.add({ name: 'lock', stop: () => lock.release() });

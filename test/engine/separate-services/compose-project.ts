@@ -13,6 +13,8 @@ const run = promisify(execFile);
 const root = join(__dirname, '../../..');
 const MAX_OUTPUT = 64 << 20;
 
+export type StoreVariant = 'nestor' | 'etcd';
+
 /** The state of a service's container. */
 export interface ContainerState {
   readonly pid: number;
@@ -29,6 +31,8 @@ export class ComposeProject {
   readonly directory = mkdtempSync(join(tmpdir(), 'nestor-compose-'));
   readonly podDirectory = join(this.directory, 'pods');
   private env: NodeJS.ProcessEnv = process.env;
+
+  constructor(private readonly variant: StoreVariant = 'nestor') {}
 
   /** Builds the base images and Nestor's image. Takes minutes the first time. */
   async build(): Promise<void> {
@@ -49,11 +53,27 @@ export class ComposeProject {
       NESTOR_SERVICE_CIDR: '10.62.0.0/16',
       NESTOR_DNS_IP: '10.62.0.10',
     };
+    if (this.variant === 'etcd') {
+      this.env['COMPOSE_FILE'] = 'docker-compose.yml:docker-compose.etcd.yml';
+      this.env['ETCD_IMAGE'] ??= await this.buildEtcdImage();
+    }
     // Share mounts with the Docker engine. On machines with systemd all mounts are shared already.
     mkdirSync(this.podDirectory);
     await run('mount', ['--bind', this.podDirectory, this.podDirectory]);
     await run('mount', ['--make-shared', this.podDirectory]);
     await this.compose('build', 'pki');
+  }
+
+  /** Builds an image with this machine's etcd and etcdctl. Resolves with its name. */
+  private async buildEtcdImage(): Promise<string> {
+    const image = 'nestor-base/etcd:test';
+    const context = join(this.directory, 'etcd-image');
+    mkdirSync(context);
+    const { stdout } = await run('which', ['etcd', 'etcdctl']);
+    await run('cp', [...words(stdout), context]);
+    this.write('etcd-image/Dockerfile', `FROM ${this.env['NODE_IMAGE']}\nCOPY etcd etcdctl /usr/local/bin/\n`);
+    await run('docker', ['build', '--quiet', '--tag', image, context]);
+    return image;
   }
 
   get kubeconfig(): string {

@@ -1,4 +1,5 @@
 /** @needs docker all-cpu */
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { eventually } from '../../tools/eventually';
 import { describeWith } from '../../tools/requirements';
@@ -77,6 +78,17 @@ describeWith(composeNeeds, 'docker-compose.yml', () => {
     async () => expectToSurviveKill(await project.storeLeader()),
     240_000,
   );
+
+  it('refuses to prepare an empty etcd beside the data of the store', async () => {
+    const files = ['--file=docker-compose.yml', '--file=docker-compose.etcd.yml'];
+    try {
+      await expect(project.compose(...files, 'run', '--rm', 'etcd-volumes')).rejects.toThrow(
+        "The volume state-0 has the data of Nestor's store",
+      );
+    } finally {
+      execFileSync('docker', ['volume', 'rm', ...[0, 1, 2].map((n) => `${project.name}_etcd-${n}`)]);
+    }
+  });
 
   it('leaves no resources after the documented removal', async () => {
     expect(project.leftovers()).not.toEqual([]);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { eventually } from '../../tools/eventually';
 import { RawApi } from '../../tools/raw-api';
 import { type Requirement } from '../../tools/requirements';
-import { ComposeProject } from './compose-project';
+import { ComposeProject, type StoreVariant } from './compose-project';
 
 export const composeNeeds: readonly Requirement[] = ['docker', 'composeReference', 'debootstrap', 'root', 'nft'];
 const NODE_PORT = 30_961;
@@ -52,8 +52,8 @@ export async function hello(): Promise<string> {
 }
 
 /** Runs `docker-compose.yml` with the hello example during the tests of a suite. */
-export function useHelloCluster() {
-  const project = new ComposeProject();
+export function useHelloCluster(variant?: StoreVariant) {
+  const project = new ComposeProject(variant);
   const kubectl = (...args: string[]): Promise<string> => project.kubectl(...args);
   const names = async (): Promise<string[]> =>
     (await kubectl('get', 'pods', '-l', 'app=hello', '-o', 'jsonpath={.items[*].metadata.name}')).split(' ').sort();

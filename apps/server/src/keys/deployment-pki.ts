@@ -60,6 +60,9 @@ const onBus = components.filter(({ actsAs }) => actsAs !== undefined);
 /** Signs only the certificates for routes between brokers. The cluster's CA also signs those of nodes and users. */
 const natsRouteCa = 'nats-route-ca';
 
+/** In the certificates that may connect to the store. etcd can restrict its clients by a DNS name, but not by their common name. */
+const storeClientName = 'store-client.nestor.invalid';
+
 /** The file names of all CAs in the folder `authority`, without extension. */
 export const caNames = ['ca', frontProxyCa, natsRouteCa];
 
@@ -164,12 +167,12 @@ function certificatesOf(options: DeploymentPkiOptions): Record<string, SignedReq
     // Store members also connect to each other as clients.
     ...Object.fromEntries(
       storesOf(options).map((name) => {
-        const request = server(processUser('store'), [name, ...options.storeHosts]);
+        const request = server(processUser('store'), [name, ...options.storeHosts, storeClientName]);
         return [name, { ...request, usages: ['server', 'client'] }];
       }),
     ),
     gateway: apiServerRequest({ serviceAddress, clusterDomain, ...split(gatewayHosts) }),
-    'gateway-client': client(processUser('gateway')),
+    'gateway-client': { ...client(processUser('gateway')), dnsNames: [storeClientName] },
     'kubelet-client': kubeletClientRequest(),
     'front-proxy-client': frontProxyRequest(),
     admin: adminRequest(),
