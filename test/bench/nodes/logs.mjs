@@ -16,7 +16,8 @@ export function printWarnings({ directory, children }) {
       .map((text) => ({ text, source: name.replace(/-\d+$/, '') }));
   });
   process.stdout.write(`${warnings.length} warnings and errors in the logs\n`);
-  for (const [text, group] of Map.groupBy(warnings, (warning) => warning.text)) {
+  for (const text of new Set(warnings.map((warning) => warning.text))) {
+    const group = warnings.filter((warning) => warning.text === text);
     const sources = new Set(group.map(({ source }) => source));
     process.stdout.write(`  ${group.length} × ${text} (${[...sources].join(', ')})\n`);
   }
