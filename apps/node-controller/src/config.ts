@@ -3,7 +3,7 @@ import { type Identities } from '#controller';
 import { type KeyPair } from '#pki';
 
 export interface NodeControllerConfig extends Pick<Identities, 'clientAs'> {
-  /** For the heartbeats of workers. Absent: only Leases count. */
+  /** The bus on which workers send heartbeats. Without it, only Leases and status updates show that a node is alive. */
   readonly bus?: Bus;
   /** Addresses of all pods, e.g. `10.244.0.0/16`; in a cluster with both IP families one range of each. */
   readonly clusterCidrs: readonly string[];

@@ -5,7 +5,7 @@ export const smallClusterNodes = 100;
 
 /** The node controller's response to a heartbeat. */
 export interface HeartbeatReceipt {
-  /** The least time between two requests for a receipt, and between two renewals of the Lease while there is none. */
+  /** Minimum interval between acknowledged heartbeats. It also limits the Lease's renewals while the controller does not respond. */
   readonly pauseMs: number;
 }
 

@@ -12,7 +12,7 @@ export interface ListOptions {
   readonly continue?: string;
   readonly resourceVersion?: string;
   readonly resourceVersionMatch?: 'Exact' | 'NotOlderThan';
-  /** On the bus: asks for some fields only. A gateway that does not know the view sends all fields. */
+  /** Names a subset of fields, such as `peers` for Nodes. Over HTTPS, and for an unknown name, the gateway sends whole objects. */
   readonly view?: string;
 }
 

@@ -25,7 +25,7 @@ interface StreamReader {
 
 /** Follows `idleSubject` and detects silence for all informers of a connection, with one subscription and one timer. */
 export class StreamMonitor {
-  /** The size of the cluster if this is a worker's connection, and otherwise 0. */
+  /** The number of Nodes, which scales the jitter of replays. Only workers count them, so other components replay at once. */
   nodeCount = 0;
   private readonly readers = new Set<StreamReader>();
   private subscription: BusSubscription | undefined;

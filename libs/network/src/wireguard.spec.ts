@@ -3,7 +3,7 @@ import { computeWireGuard, wireGuard } from './wireguard';
 
 const keyOf = (n: number): string => Buffer.alloc(32, n).toString('base64');
 
-/** Also checks that the fields which a worker gets of other nodes are enough. */
+/** Computes the plan from the trimmed Nodes that a worker receives, and checks that whole Nodes give the same plan. */
 const computeOnWorker: typeof computeWireGuard = (nodes, options) => {
   const result = computeWireGuard(nodes.map(toPeerNode), options);
   expect(result).toEqual(computeWireGuard(nodes, options));

@@ -36,7 +36,7 @@ export async function informersAgree(cluster: ClusterWithInformers, api: ObjectC
         return found === undefined ? [] : [{ name: names[index], ...found }];
       });
       for (const { name, objects, view } of held) {
-        // A view has no event for most versions.
+        // A trimmed Node keeps its resourceVersion until a field of the view changes, so compare only the names.
         if (view !== undefined) {
           expect(Object.keys(objects).sort()).toEqual(Object.keys(truth).sort());
           continue;

@@ -11,7 +11,7 @@ const LONGEST_PAUSE_MS = 60_000;
 /** Sends a worker's heartbeats to the leading node controller, so that they cost no write. */
 @Injectable()
 export class BusHeartbeats implements OnApplicationBootstrap, OnModuleDestroy {
-  /** Whether the last request for a receipt got one. */
+  /** Whether the node controller acknowledged the last heartbeat that was sent as a request. */
   isHeard = false;
   lastReceipt: HeartbeatReceipt | undefined;
   private readonly task: PeriodicTask;

@@ -39,7 +39,7 @@ export class NodeLease {
     return (this.renewing ??= this.write(nodeUid).finally(() => (this.renewing = undefined)));
   }
 
-  /** In a large cluster the Lease stays long without receipts, because the store could not take each heartbeat. */
+  /** Whether the Lease gets the long duration. A large cluster keeps it during a controller outage, since frequent renewals would overload the store. */
   private get isLong(): boolean {
     return this.heartbeats.isHeard || Boolean(this.heartbeats.lastReceipt?.pauseMs);
   }

@@ -41,7 +41,8 @@ export const taintRules: readonly Rule[] = [
 ];
 
 /**
- * The taints that the node should have. Other people's taints are kept. Undefined if nothing changes.
+ * The taints that the node should have. Taints outside `taintRules` are kept, except an expired taint of `nestor spread`.
+ * Undefined if nothing changes.
  * @param now RFC 3339, for `timeAdded` of new taints
  * @param mayEvict whether the pods of the node may be evicted if it has failed
  */
