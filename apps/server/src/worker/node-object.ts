@@ -78,9 +78,9 @@ export async function hasRunningAgent(client: ObjectClient, name: string, signal
   if (!(await isReady())) return false;
   const lease = await ignoring(client.get(resources.leases, { namespace: 'kube-node-lease', name }), 'NotFound');
   if (lease?.spec?.leaseDurationSeconds === busHeartbeatLease.durationSeconds) {
-    // Only the node controller gets this agent's heartbeats, and it marks a silent node within this time.
-    const timeoutMs = 1200 * Number(lease.metadata?.annotations?.[busHeartbeatLease.annotation] ?? 10);
-    return !(await pollUntil(systemClock, { timeoutMs, intervalMs: 500, signal }, async () => !(await isReady())));
+    // Only the node controller gets this agent's heartbeats, so a node that stays Ready counts as running.
+    const polling = { timeoutMs: HEARTBEAT_MS, intervalMs: 500, signal };
+    return !(await pollUntil(systemClock, polling, async () => !(await isReady())));
   }
   const last = lease?.spec?.renewTime;
   const isRenewed = async (): Promise<boolean> => (await readHeartbeat(client, name)) !== last;
