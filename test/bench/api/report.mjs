@@ -35,7 +35,7 @@ export function costTable(names, results) {
   return table(['CPU time for each', ...names, ...ratio, 'bytes to Nestor', 'bytes from Nestor'], rows);
 }
 
-function cpuTime(ms) {
+export function cpuTime(ms) {
   return ms < 10 ? `${number(ms * 1000)} µs` : `${number(ms)} ms`;
 }
 
@@ -43,7 +43,7 @@ function byteCount(counts) {
   return counts.includes(undefined) ? '' : number(median(counts));
 }
 
-function table(head, rows) {
+export function table(head, rows) {
   const widths = head.map((_, column) => Math.max(...[head, ...rows].map((row) => row[column].length)));
   const rule = widths.map((width) => '-'.repeat(width));
   const line = (row) => `| ${row.map((cell, column) => cell.padEnd(widths[column])).join(' | ')} |\n`;

@@ -10,7 +10,7 @@ const quietMs = 50;
 const idleShare = 0.1;
 
 /** The server's CPU time in ms, once it has finished what requests have left to do: events, controllers, garbage. */
-async function cpuWhenIdle(server) {
+export async function cpuWhenIdle(server) {
   let cpu = server.cpuMilliseconds();
   for (let waited = 0; waited < 2000; waited += quietMs) {
     const before = cpu;

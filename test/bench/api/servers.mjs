@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import https from 'node:https';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
@@ -18,23 +18,24 @@ import { loopbackCertificate } from './certificate.mjs';
 const childrenOf = (pid) => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
 
 /**
- * `nestor up` with a simulated node.
- * @param workers additional processes that serve the API
+ * `nestor up` with simulated nodes.
+ * @param workers additional processes that serve the API; undefined leaves that to Nestor
  * @param program the bin/nestor of another version
  */
-export async function startNestor(workers, program) {
-  const cluster = new Cluster(['--runtime', 'fake', '--gateway-workers', String(workers)], {}, program);
+export async function startNestor(workers, program, nodes = 1) {
+  const flags = workers === undefined ? [] : ['--gateway-workers', String(workers)];
+  const cluster = new Cluster(['--runtime', 'fake', '--nodes', String(nodes), ...flags], {}, program);
   await cluster.ready();
   const { pid } = cluster.process;
   if (workers > 0) await cluster.until(async () => (await processes(cluster)) === workers + 1);
-  const pids = [pid, ...childrenOf(pid)];
+  const pids = () => [pid, ...childrenOf(pid)];
   return {
     name: program === undefined ? 'Nestor' : 'reference',
     url: cluster.server,
     secureContext: createSecureContext({ ca: cluster.agent.options.ca }),
     call: (method, path, body) => cluster.call(method, path, body),
-    cpuMilliseconds: () => cpuMilliseconds(pids),
-    residentMegabytes: () => residentMegabytes(pids),
+    cpuMilliseconds: () => cpuMilliseconds(pids()),
+    residentMegabytes: () => residentMegabytes(pids()),
     stop: () => cluster.purge(),
   };
 }
@@ -49,8 +50,12 @@ function processes({ server, agent }) {
   });
 }
 
-/** kube-apiserver with etcd, without controllers. @param program path of kube-apiserver */
-export async function startUpstream(program) {
+/**
+ * kube-apiserver with etcd.
+ * @param program path of kube-apiserver
+ * @param clients programs in its folder that also run, as the administrator, with their flags
+ */
+export async function startUpstream(program, clients = {}) {
   const home = mkdtempSync(join(tmpdir(), 'nestor-bench-'));
   const file = (name, content) => {
     const path = join(home, name);
@@ -86,28 +91,31 @@ export async function startUpstream(program) {
     'service-account-key-file': key,
     'endpoint-reconciler-type': 'none',
   };
-  const children = [
-    ['etcd', etcd],
-    [program, apiServer],
-  ].map(([command, flags]) =>
-    spawn(
-      command,
-      Object.entries(flags).map(([name, value]) => `--${name}=${value}`),
-      { stdio: 'ignore' },
-    ),
-  );
-  const pids = children.map(({ pid }) => pid);
+  const children = [];
+  const pids = [];
+  const start = (command, flags) => {
+    const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+    const child = spawn(command, args, { stdio: 'ignore' });
+    children.push(child);
+    pids.push(child.pid);
+  };
+  start('etcd', etcd);
+  start(program, apiServer);
+  const agent = new https.Agent({ keepAlive: true, ca });
   const url = `https://127.0.0.1:${port}`;
   const server = {
     name: 'kube-apiserver with etcd',
     url,
     secureContext: createSecureContext({ ca }),
-    call: (method, path, body) => call(url + path, { method, ca, headers: { authorization: `Bearer ${token}` } }, body),
+    admin: { ca, token },
+    call: (method, path, body) =>
+      call(url + path, { method, agent, headers: { authorization: `Bearer ${token}` } }, body),
     cpuMilliseconds: () => cpuMilliseconds(pids),
     residentMegabytes: () => residentMegabytes(pids),
     async stop() {
+      agent.destroy();
       for (const child of children.reverse()) {
-        if (child.exitCode !== null) continue;
+        if (child.exitCode !== null || child.signalCode !== null) continue;
         const exit = once(child, 'exit');
         child.kill();
         await exit;
@@ -123,6 +131,16 @@ export async function startUpstream(program) {
   } catch (cause) {
     await server.stop();
     throw new Error(`${program} does not serve its API`, { cause });
+  }
+  const config = {
+    clusters: [{ name: 'bench', cluster: { server: url, 'certificate-authority': file('ca.crt', ca) } }],
+    users: [{ name: 'bench', user: { token } }],
+    contexts: [{ name: 'bench', context: { cluster: 'bench', user: 'bench' } }],
+    'current-context': 'bench',
+  };
+  const kubeconfig = file('kubeconfig', JSON.stringify(config));
+  for (const [name, flags] of Object.entries(clients)) {
+    start(join(dirname(program), name), { kubeconfig, 'secure-port': 0, ...flags });
   }
   return server;
 }
