@@ -1,9 +1,16 @@
 // Measures how long a user's requests take while 10,000 pods start on 200 simulated nodes, and what each pod costs.
-// BENCH_REFERENCE names the bin/nestor of another version to compare with. BENCH_NODES and BENCH_PODS set other sizes.
+//
+//   KUBE_APISERVER           path of a kube-apiserver to compare with, beside kube-controller-manager and kube-scheduler; needs etcd in the PATH
+//   BENCH_REFERENCE          the bin/nestor of another version to compare with
+//   BENCH_NODES, BENCH_PODS  other sizes
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Cluster, deployment } from './cluster.mjs';
+import { table } from './api/report.mjs';
+import { startNestor } from './api/servers.mjs';
+import { startControlPlane } from './burst/upstream.mjs';
+import { deployment } from './cluster.mjs';
 
-const { BENCH_NODES = '200', BENCH_PODS = '10000', BENCH_REFERENCE } = process.env;
+const { BENCH_NODES = '200', BENCH_PODS = '10000', BENCH_REFERENCE, KUBE_APISERVER } = process.env;
+const nodes = Number(BENCH_NODES);
 const replicas = 500;
 const names = Array.from({ length: Math.ceil(BENCH_PODS / replicas) }, (_, index) => `app-${index}`);
 const workloads = '/apis/apps/v1/namespaces/default/deployments';
@@ -22,18 +29,24 @@ async function sampleWrites(cluster, end) {
   return { median: sorted[sorted.length >> 1], p99: sorted[Math.floor(0.99 * sorted.length)] };
 }
 
-async function startPods(cluster) {
-  for (const name of names) await cluster.call('POST', workloads, deployment(name, replicas, 'image:1'));
-  const isReady = ({ status }) => status.readyReplicas === replicas;
-  await cluster.until(async () => (await cluster.call('GET', workloads)).items.every(isReady), 900_000, 500);
+async function waitForAll(cluster, path, isReady) {
+  const deadline = performance.now() + 900_000;
+  while (!(await cluster.call('GET', path)).items.every(isReady)) {
+    if (performance.now() > deadline) throw new Error(`the objects of ${path} are not ready after 15 minutes`);
+    await sleep(500);
+  }
 }
 
-async function measure(program) {
-  const cluster = new Cluster(['--runtime', 'fake', '--nodes', BENCH_NODES], {}, program);
+async function startPods(cluster) {
+  for (const name of names) await cluster.call('POST', workloads, deployment(name, replicas, 'image:1'));
+  await waitForAll(cluster, workloads, ({ status }) => status.readyReplicas === replicas);
+}
+
+async function measure(cluster) {
   try {
-    await cluster.ready();
+    await waitForAll(cluster, '/api/v1/nodes', ({ spec }) => (spec.taints ?? []).length === 0);
     const idle = await sampleWrites(cluster, sleep(5000));
-    const [startedAt, cpuBefore] = [performance.now(), cluster.cpuSeconds()];
+    const [startedAt, cpuBefore] = [performance.now(), cluster.cpuMilliseconds()];
     const busy = await sampleWrites(cluster, startPods(cluster));
     const events = await cluster.call('GET', '/api/v1/namespaces/default/events?limit=1');
     return {
@@ -41,19 +54,22 @@ async function measure(program) {
       'a write in the burst, median (ms)': busy.median,
       'a write in the burst, p99 (ms)': busy.p99,
       'all pods are ready (s)': (performance.now() - startedAt) / 1000,
-      'CPU time for a pod (ms)': ((cluster.cpuSeconds() - cpuBefore) * 1000) / (names.length * replicas),
+      'CPU time for a pod (ms)': (cluster.cpuMilliseconds() - cpuBefore) / (names.length * replicas),
       'Events written by then': events.metadata.remainingItemCount + 1,
       'memory (MB)': cluster.residentMegabytes(),
     };
   } finally {
-    await cluster.purge();
+    await cluster.stop();
   }
 }
 
-const figures = await measure();
-const reference = BENCH_REFERENCE && (await measure(BENCH_REFERENCE));
-for (const [what, value] of Object.entries(figures)) {
-  const other = reference?.[what];
-  const comparison = other === undefined ? '' : `  reference ${other.toFixed(1)}, ratio ${(value / other).toFixed(2)}`;
-  process.stdout.write(`${what.padEnd(36)} ${value.toFixed(1).padStart(8)}${comparison}\n`);
-}
+const figures = await measure(await startNestor(undefined, undefined, nodes));
+const peers = {};
+if (BENCH_REFERENCE) peers.reference = await measure(await startNestor(undefined, BENCH_REFERENCE, nodes));
+if (KUBE_APISERVER) peers.upstream = await measure(await startControlPlane(KUBE_APISERVER, nodes));
+const rows = Object.entries(figures).map(([what, value]) => [
+  what,
+  value.toFixed(1),
+  ...Object.values(peers).flatMap((peer) => [peer[what].toFixed(1), (value / peer[what]).toFixed(2)]),
+]);
+process.stdout.write(table(['', 'Nestor', ...Object.keys(peers).flatMap((name) => [name, 'ratio'])], rows));
