@@ -9,6 +9,7 @@ import { type Logger, type Registry, type RunningComponent } from '#telemetry';
 import { type GatewayConfig } from './config';
 import { GatewayStatus } from './core/gateway-status';
 import { GatewayMetrics } from './core/metrics/gateway-metrics';
+import { retainTick } from './core/retain-tick';
 import { GatewayModule } from './gateway.module';
 import type * as workers from './lifecycle/workers';
 import type * as encryptionAtRest from './storage/encryption';
@@ -41,6 +42,7 @@ export interface RunningGateway extends RunningComponent {
  */
 export async function createGateway(given: GatewayConfig, deps: GatewayDependencies): Promise<RunningGateway> {
   const { bus, logger, clock = systemClock, random = Math.random, publisherElector = alwaysLeader } = deps;
+  retainTick();
   const pool = given.workers ? loadWorkers().createWorkerPool(given, deps.store, clock, logger) : undefined;
   const config = pool === undefined ? given : { ...given, shared: pool };
   const encryption =
