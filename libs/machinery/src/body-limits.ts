@@ -64,7 +64,8 @@ export function sizeOf(root: unknown): { readonly values: number; readonly entri
         visit(item, depth + 1, weight);
       }
     } else {
-      for (const key in value) {
+      // Not `for…in`: see `jsonEquals`.
+      for (const key of Object.keys(value)) {
         entries++;
         visit((value as Record<string, unknown>)[key], depth + 1, key === fieldSetKey ? fieldSetWeight : weight);
       }

@@ -34,14 +34,15 @@ export function jsonEquals(a: unknown, b: unknown): boolean {
   }
   const [left, right] = [a as Record<string, unknown>, b as Record<string, unknown>];
   let count = 0;
-  for (const key in left) {
+  // With `for…in`, Node 24 can optimize and deoptimize this function hundreds of times in a row.
+  for (const key of Object.keys(left)) {
     const value = left[key];
     if (value === undefined) continue;
     // `right[key]` may be inherited. It is then a function or a prototype, which never equals a JSON value.
     if (value !== right[key] && !jsonEquals(value, right[key])) return false;
     count++;
   }
-  for (const key in right) if (right[key] !== undefined) count--;
+  for (const key of Object.keys(right)) if (right[key] !== undefined) count--;
   return count === 0;
 }
 
