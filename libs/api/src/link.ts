@@ -26,7 +26,7 @@ export function linkSchemas(): ReadonlyMap<string, StructSchema> {
   const definitions = JSON.parse(text) as Readonly<Record<string, Definition>>;
   const structs = new Map<string, Growing<StructSchema>>();
   for (const [name, [description]] of Object.entries(definitions)) {
-    structs.set(name, { type: 'struct', name, description, fields: {} });
+    structs.set(name, uniform({ type: 'struct', name, description, fields: {} }));
   }
   checkMarkers(definitions);
 
@@ -38,20 +38,31 @@ export function linkSchemas(): ReadonlyMap<string, StructSchema> {
     for (const [field, type, required, description] of definitions[name]?.[1] ?? []) {
       const marker = ownMarkers[field] === undefined ? noMarkers : parseMarkers(ownMarkers[field]);
       const isUnion = name.endsWith('.JSONSchemaProps') && schemaUnions.has(field);
-      const schema: Schema = isUnion ? { type: 'any', objects: struct } : schemaOf(type, marker, structs);
+      const schema: Schema = isUnion ? uniform({ type: 'any', objects: struct }) : schemaOf(type, marker, structs);
+      const { embedded, written, omitEmpty, omitZero } = layoutOf(schema, required === 1, goFields.get(field));
+      // All fields have the same keys, for the reason given at `uniform`.
       fields[field] = {
         schema,
         description,
-        ...(required === 1 ? { required: true } : {}),
-        ...(marker.default === undefined ? {} : { default: marker.default }),
-        ...(marker.patchStrategy === undefined ? {} : { patchStrategy: marker.patchStrategy }),
-        ...(marker.patchMergeKey === undefined ? {} : { patchMergeKey: marker.patchMergeKey }),
-        ...layoutOf(schema, required === 1, goFields.get(field)),
+        required: required === 1 || undefined,
+        default: marker.default,
+        patchStrategy: marker.patchStrategy,
+        patchMergeKey: marker.patchMergeKey,
+        embedded,
+        written,
+        omitEmpty,
+        omitZero,
       };
     }
     struct.fields = fields;
   }
   return structs;
+}
+
+/** Gives schemas of all types one hidden class, so that the code that walks an object along its schema reads them without lookups. */
+function uniform<const T extends Schema>(schema: T): T {
+  const keys = ['type', 'format', 'name', 'description', 'fields', 'atomic', 'values', 'items', 'listType', 'mapKeys'];
+  return Object.assign(Object.fromEntries(keys.map((key) => [key, undefined])), schema);
 }
 
 function factsOf(definition: string): Readonly<Record<string, string>> {
@@ -89,28 +100,22 @@ const scalars = new Map<string, ScalarSchema>();
 function scalar(text: string): ScalarSchema {
   return getOrCreate(scalars, text, () => {
     const [type, format] = text.split(':') as [ScalarSchema['type'], string | undefined];
-    return format === undefined ? { type } : { type, format };
+    return uniform({ type, format });
   });
 }
 
-const quantity: Schema = { type: 'quantity' };
-const intOrString: Schema = { type: 'int-or-string' };
-const any: Schema = { type: 'any' };
+const quantity: Schema = uniform({ type: 'quantity' });
+const intOrString: Schema = uniform({ type: 'int-or-string' });
+const any: Schema = uniform({ type: 'any' });
 
 function schemaOf(type: string, marker: FieldMarkers, structs: ReadonlyMap<string, StructSchema>): Schema {
   if (type.startsWith('[]')) {
     const items = schemaOf(type.slice(2), marker.quantity === true ? { quantity: true } : noMarkers, structs);
-    if (marker.listType === undefined) return { type: 'list', items };
-    return {
-      type: 'list',
-      items,
-      listType: marker.listType,
-      ...(marker.mapKeys === undefined ? {} : { mapKeys: marker.mapKeys }),
-    };
+    return uniform({ type: 'list', items, listType: marker.listType, mapKeys: marker.mapKeys });
   }
   if (type.startsWith('{}')) {
     const values = schemaOf(type.slice(2), marker.quantity === true ? { quantity: true } : noMarkers, structs);
-    return marker.listType === 'atomic' ? { type: 'map', values, atomic: true } : { type: 'map', values };
+    return uniform({ type: 'map', values, atomic: marker.listType === 'atomic' || undefined });
   }
   if (type.startsWith('#')) {
     const struct = structs.get(type.slice(1));
