@@ -1,5 +1,7 @@
 /** Each time this many more events are waiting, one more is written concurrently. */
 const eventsPerWrite = 64;
+/** Fewer writes than this save little by sharing a sync. */
+const smallestBatch = 16;
 /** As many as the scheduler has bindings in progress, so that its events do not overflow their queue. */
 const maxConcurrency = 256;
 
@@ -8,7 +10,8 @@ const maxConcurrency = 256;
  * must keep up, and writes that share a sync of the store's log take less than half the CPU time.
  */
 export function concurrencyFor(backlog: number): number {
-  return Math.min(maxConcurrency, 1 + Math.floor(backlog / eventsPerWrite));
+  if (backlog < eventsPerWrite) return 1;
+  return Math.min(maxConcurrency, Math.max(smallestBatch, 1 + Math.floor(backlog / eventsPerWrite)));
 }
 
 /** Limits the concurrent writes of several recorders, such as those of all node agents in a process. They take turns. */

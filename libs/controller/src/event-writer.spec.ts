@@ -57,6 +57,7 @@ describe('EventWriter', () => {
   it.each([
     { writerCount: 1, eventCount: 50, concurrent: 1 },
     { writerCount: 25, eventCount: 50, concurrent: 2 },
+    { writerCount: 1, eventCount: 200, concurrent: 16 },
     { writerCount: 1, eventCount: 20_000, concurrent: 256 },
     { writerCount: 300, eventCount: 20_000, concurrent: 257 },
   ])('writes $concurrent of $eventCount events of $writerCount writers at a time', async (expected) => {
