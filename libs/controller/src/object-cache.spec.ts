@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { type KubernetesObject } from '#machinery';
 import { type CacheChange, ObjectCache } from './object-cache';
 
@@ -21,6 +22,27 @@ describe('ObjectCache', () => {
     expect(versions('web')).toEqual(['2']);
     cache.apply([set('a', 3, 'db')]);
     expect([versions('web'), versions('db')]).toEqual([[], ['3']]);
+  });
+
+  it('finds the same objects by an index as by a search of all', () => {
+    const values = ['x', 'y', 'z'];
+    const step = fc.tuple(
+      fc.constantFrom('set', 'set', 'delete'),
+      fc.constantFrom('a', 'b', 'c'),
+      fc.array(fc.constantFrom(...values), { maxLength: 3 }),
+    );
+    const property = fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
+      const cache = newCache();
+      cache.addIndex('app', ({ metadata }) => metadata.labels?.app?.split('.') ?? []);
+      for (const [version, [type, name, apps]] of steps.entries()) {
+        cache.apply([{ ...set(name, version, apps.join('.')), type }]);
+        for (const value of values) {
+          const expected = cache.list().filter(({ metadata }) => metadata.labels?.app?.includes(value));
+          expect(new Set(cache.byIndex('app', value))).toEqual(new Set(expected));
+        }
+      }
+    });
+    fc.assert(property);
   });
 
   it('reports each object once to a handler that is added during a batch, and nothing more to a removed one', () => {

@@ -7,7 +7,8 @@ export type CacheChange<T> =
 
 interface Index<T> {
   readonly values: (object: Stored<T>) => readonly string[];
-  readonly buckets: Map<string, Map<string, Stored<T>>>;
+  /** The objects of each value, by key. The first object of a value needs no map, which saves one for each object in an index of UIDs. */
+  readonly buckets: Map<string, Stored<T> | Map<string, Stored<T>>>;
   /** Handlers for the objects of one value. */
   readonly handlers: Map<string, Set<InformerHandler<T>>>;
 }
@@ -43,7 +44,8 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
     const index = this.indexes.get(name);
     if (index === undefined) throw new Error(`no index ${name}`);
     const bucket = index.buckets.get(value);
-    return bucket === undefined ? none : [...bucket.values()];
+    if (bucket === undefined) return none;
+    return bucket instanceof Map ? [...bucket.values()] : [bucket];
   }
 
   /** Does nothing if there is an index of that name. */
@@ -67,7 +69,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
     const handlers = only === undefined ? this.handlers : this.handlersOf(only);
     handlers.add(handler);
     const existing = only === undefined ? this.list() : this.byIndex(only.index, only.value);
-    for (const object of existing) this.call(() => handler.onAdd?.(object));
+    for (const object of existing) this.tell(handler, undefined, object);
     return () => {
       handlers.delete(handler);
       if (only !== undefined && handlers.size === 0) this.indexes.get(only.index)?.handlers.delete(only.value);
@@ -99,7 +101,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
     // new state already.
     for (const handler of [...this.handlers]) {
       for (const { old, object } of notifications) {
-        if (this.handlers.has(handler)) this.call(() => tell(handler, old, object));
+        if (this.handlers.has(handler)) this.tell(handler, old, object);
       }
     }
     for (const notification of notifications) this.notifySelective(notification);
@@ -123,7 +125,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
       // Most updates keep their values. Deleting and adding entries would make the maps grow and rehash.
       const before = old === undefined ? values : index.values(old);
       if (!isSameList(before, values)) withdraw(index, key, before);
-      insert(index, key, object, values);
+      insert(index, key, object, values, old);
     }
   }
 
@@ -144,7 +146,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
       const after = object === undefined ? [] : values(object);
       for (const value of new Set([...before, ...after])) {
         const [was, is] = [before.includes(value) ? old : undefined, after.includes(value) ? object : undefined];
-        for (const handler of handlers.get(value) ?? []) this.call(() => tell(handler, was, is));
+        for (const handler of handlers.get(value) ?? []) this.tell(handler, was, is);
       }
     }
   }
@@ -155,20 +157,16 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
     return getOrCreate(index.handlers, value, () => new Set());
   }
 
-  private call(notify: () => void): void {
+  private tell(handler: InformerHandler<T>, old: Stored<T> | undefined, object: Stored<T> | undefined): void {
     try {
-      notify();
+      if (object === undefined) {
+        if (old !== undefined) handler.onDelete?.(old);
+      } else if (old === undefined) handler.onAdd?.(object);
+      else handler.onUpdate?.(object, old);
     } catch (error) {
       this.onHandlerError(error);
     }
   }
-}
-
-function tell<T>(handler: InformerHandler<T>, old: Stored<T> | undefined, object: Stored<T> | undefined): void {
-  if (object === undefined) {
-    if (old !== undefined) handler.onDelete?.(old);
-  } else if (old === undefined) handler.onAdd?.(object);
-  else handler.onUpdate?.(object, old);
 }
 
 function isSameVersion(a: DeepReadonly<KubernetesObject>, b: DeepReadonly<KubernetesObject>): boolean {
@@ -176,14 +174,26 @@ function isSameVersion(a: DeepReadonly<KubernetesObject>, b: DeepReadonly<Kubern
   return version !== undefined && version === b.metadata?.resourceVersion && a.metadata?.uid === b.metadata.uid;
 }
 
-function insert<T>(index: Index<T>, key: string, object: Stored<T>, values: readonly string[]): void {
-  for (const value of values) getOrCreate(index.buckets, value, () => new Map()).set(key, object);
+function insert<T extends KubernetesObject>(
+  { buckets }: Index<T>,
+  key: string,
+  object: Stored<T>,
+  values: readonly string[],
+  old?: Stored<T>,
+): void {
+  for (const value of values) {
+    const bucket = buckets.get(value);
+    if (bucket === undefined || bucket === old) buckets.set(value, object);
+    else if (bucket instanceof Map) bucket.set(key, object);
+    else buckets.set(value, new Map([[keyOf(bucket), bucket]]).set(key, object));
+  }
 }
 
-function withdraw<T>(index: Index<T>, key: string, values: readonly string[]): void {
+function withdraw<T extends KubernetesObject>({ buckets }: Index<T>, key: string, values: readonly string[]): void {
   for (const value of values) {
-    const bucket = index.buckets.get(value);
-    bucket?.delete(key);
-    if (bucket?.size === 0) index.buckets.delete(value);
+    const bucket = buckets.get(value);
+    if (bucket === undefined) continue;
+    if (bucket instanceof Map) bucket.delete(key);
+    if (bucket instanceof Map ? bucket.size === 0 : keyOf(bucket) === key) buckets.delete(value);
   }
 }

@@ -23,11 +23,13 @@ const OWNER = 'gc/owner';
 const UID = 'gc/uid';
 
 /**
- * Owners and dependents of every kind that can be collected. The graph has no state of its own: it looks up the UIDs of ownerReferences
+ * Owners and dependents of every kind that can be collected. The graph stores no edges: it looks up the UIDs of ownerReferences
  * in the informers' indexes, so that it always agrees with the caches.
  */
 export class ObjectGraph {
   private readonly informers = new Map<ResourceDefinition, Informer<KubernetesObject>>();
+  /** The resources of which an object with an owner has been reported. Most kinds never have one. */
+  private readonly withOwners = new Set<ResourceDefinition>();
   /** The custom resource of each CRD, in one version. */
   private readonly custom = new Map<
     string,
@@ -81,6 +83,7 @@ export class ObjectGraph {
     if (found === undefined) return;
     this.custom.delete(name);
     this.informers.delete(found.resource);
+    this.withOwners.delete(found.resource);
     void found.part.stop();
   }
 
@@ -115,10 +118,10 @@ export class ObjectGraph {
   }
 
   /** Objects that name the owner's UID, whether or not the rest of the reference fits. */
-  private namersOf({ object }: ObjectNode): ObjectNode[] {
+  private namersOf({ object }: ObjectNode, among: Iterable<ResourceDefinition> = this.informers.keys()): ObjectNode[] {
     const dependents: ObjectNode[] = [];
-    for (const [resource, informer] of this.informers) {
-      for (const dependent of informer.lister.byIndex(OWNER, object.metadata?.uid ?? ''))
+    for (const resource of among) {
+      for (const dependent of this.informers.get(resource)?.lister.byIndex(OWNER, object.metadata?.uid ?? '') ?? [])
         dependents.push({ resource, object: dependent });
     }
     return dependents;
@@ -129,6 +132,7 @@ export class ObjectGraph {
     const { metadata } = object;
     const isTerminating = metadata?.deletionTimestamp !== undefined;
     const keys: string[] = [];
+    if (metadata?.ownerReferences !== undefined) this.withOwners.add(resource);
     if (((isTerminating ? metadata.finalizers : metadata?.ownerReferences) ?? []).length > 0) keys.push(nodeKey(node));
     // An owner in foreground deletion may have waited for this object, or for a reference that it no longer has.
     for (const reference of [...(metadata?.ownerReferences ?? []), ...(old?.metadata?.ownerReferences ?? [])]) {
@@ -138,8 +142,9 @@ export class ObjectGraph {
     const isDeleted =
       this.informers.get(resource)?.lister.get(metadata?.namespace ?? '', metadata?.name ?? '') === undefined;
     if (isTerminating || isDeleted) keys.push(...this.dependentsOf(node).map(nodeKey));
-    // Caches are not in step: references to this object may have been seen first, and may be wrong.
-    else if (old === undefined) keys.push(...this.namersOf(node).map(nodeKey));
+    // Caches are not in step: references to this object may have been seen first, and may be wrong. A dependent that has not been
+    // reported yet will enqueue itself.
+    else if (old === undefined) keys.push(...this.namersOf(node, this.withOwners).map(nodeKey));
     return keys;
   }
 }
