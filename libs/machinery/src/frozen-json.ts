@@ -39,7 +39,8 @@ function shareList(list: unknown[], first: unknown[] | undefined, second: unknow
   let equalsFirst = first?.length === list.length;
   let equalsSecond = second?.length === list.length;
   for (let index = 0; index < list.length; index++) {
-    const [a, b] = [first?.[index], second?.[index]];
+    const a = first?.[index];
+    const b = second?.[index];
     const item = share(list[index], a, b);
     if (item === undefined) return undefined;
     list[index] = item;

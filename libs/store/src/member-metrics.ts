@@ -41,9 +41,9 @@ export function createMemberMetrics(registry: Registry): MemberMetrics {
   const transacted = (response: TxnResponse): void => {
     const count = { put: 0, delete: 0, range: 0 };
     countOperations(response, count);
-    puts.inc(count.put);
-    deletes.inc(count.delete);
-    ranges.inc(count.range);
+    if (count.put > 0) puts.inc(count.put);
+    if (count.delete > 0) deletes.inc(count.delete);
+    if (count.range > 0) ranges.inc(count.range);
     if (count.put + count.delete + count.range > 1) txns.inc();
   };
 

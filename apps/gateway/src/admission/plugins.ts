@@ -80,7 +80,7 @@ export class AdmissionPlugins extends AdmissionChain {
     };
     const quotas = table.require(resources.resourceQuotas);
     const quotaSource: QuotaSource = {
-      cached: (namespace) => [...quotas.cache.range(quotas.keyPrefix(namespace))],
+      cached: (namespace) => (quotas.cache.size === 0 ? [] : quotas.cache.range(quotas.keyPrefix(namespace))),
       latest: async (namespace) => (await reader.list(quotas, namespace, latest)).items,
       recordUpdate: (changed, old) => {
         const { namespace = '', name = '' } = old.metadata ?? {};

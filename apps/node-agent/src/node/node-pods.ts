@@ -35,9 +35,10 @@ export class NodePods<Pod extends ActivePod = ActivePod> {
   }
 
   /** With the resources that are allocated to them. */
-  admitted(): readonly PodObject[] {
+  admitted(exceptUid = ''): readonly PodObject[] {
+    const except = this.byUid.get(exceptUid);
     return this.all()
-      .filter((pod) => pod.isAdmitted)
+      .filter((pod) => pod !== except && pod.isAdmitted)
       .map((pod) => pod.allocated);
   }
 

@@ -56,7 +56,7 @@ function setStatusDefaults(status: PodStatus): void {
 
 /** Keeps `serviceAccount`, the deprecated name of `serviceAccountName`, equal to it. */
 function mirrorServiceAccount(spec: PodSpec): void {
-  spec.serviceAccountName ||= spec.serviceAccount;
+  if (spec.serviceAccount) spec.serviceAccountName ||= spec.serviceAccount;
   if (!spec.serviceAccountName) {
     delete spec.serviceAccountName;
     delete spec.serviceAccount;

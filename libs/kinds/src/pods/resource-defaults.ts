@@ -6,10 +6,10 @@ type ResourceList = Record<string, string>;
 const MILLI = -3;
 
 export function roundResourceList(list: ResourceList | undefined): void {
-  for (const [name, amount] of Object.entries(list ?? {})) {
-    const quantity = parseQuantity(amount);
+  for (const name in list) {
+    const quantity = parseQuantity(list[name]!);
     const rounded = roundQuantityUp(quantity, MILLI);
-    if (rounded.nanos !== quantity.nanos) (list as ResourceList)[name] = formatQuantity(rounded);
+    if (rounded.nanos !== quantity.nanos) list[name] = formatQuantity(rounded);
   }
 }
 

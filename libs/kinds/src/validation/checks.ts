@@ -33,10 +33,8 @@ export function each<T>(
   check: (item: T, path: FieldPath, index: number) => readonly FieldError[],
 ): FieldError[] {
   const errors: FieldError[] = [];
-  let index = 0;
-  for (const item of items ?? []) {
-    for (const error of check(item, path.index(index), index)) errors.push(error);
-    index++;
+  for (let index = 0; index < (items?.length ?? 0); index++) {
+    for (const error of check(items![index]!, path.index(index), index)) errors.push(error);
   }
   return errors;
 }

@@ -73,10 +73,9 @@ export function* updateManagedFields<T extends DeepReadonly<KubernetesObject>>(
 function withCreator<T extends DeepReadonly<KubernetesObject>>(object: T, manager: string, context: WriteContext): T {
   const own = withoutManagedFields(object);
   const fields = createdFields(own, context.schema, context.resetFields);
-  return withManagers(
-    own,
-    isEmptySet(fields) ? undefined : [entryOf(withFields(updaterOf(manager, context), { fields }))],
-  ) as T;
+  if (isEmptySet(fields)) return own as T;
+  const managedFields = [entryOf(withFields(updaterOf(manager, context), { fields }))];
+  return { ...object, metadata: withFields(own.metadata, { managedFields }) };
 }
 
 /** Returns the previous entries if ownership has not changed, so that the object does not differ from the live one. */

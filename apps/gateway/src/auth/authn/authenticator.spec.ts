@@ -8,7 +8,7 @@ import { type GatewayConfig } from '../../config';
 import { versioned } from '../../core/cache/versioned-object';
 import { type GatewayMetrics } from '../../core/metrics/gateway-metrics';
 import { emptyTable } from '../../testing/empty-table';
-import { Authenticator } from './authenticator';
+import { Authenticator, bearerToken } from './authenticator';
 import { BootstrapTokenAuthenticator } from './bootstrap-tokens';
 import { SecretTokenAuthenticator } from './secret-tokens';
 import { ServiceAccountTokenAuthenticator } from './service-account-tokens';
@@ -81,6 +81,21 @@ async function outcome(authenticator: Authenticator, token: string): Promise<unk
     throw error;
   }
 }
+
+it('takes a bearer token only from a header with the scheme and one word', () => {
+  const part = fc.constantFrom(' ', '\t', '\u00a0', '\u0085', 'a', 'b.c', 'é');
+  fc.assert(
+    fc.property(
+      fc.constantFrom('Bearer ', 'bearer ', 'Bearer', 'Basic '),
+      fc.array(part, { maxLength: 4 }),
+      (scheme, parts) => {
+        const authorization = scheme + parts.join('');
+        expect(bearerToken({ headers: { authorization } })).toBe(/^Bearer +(\S+)\s*$/i.exec(authorization)?.[1]);
+      },
+    ),
+    { numRuns: 1000 },
+  );
+});
 
 describe('a token that was accepted before', () => {
   it.each(['pod', 'legacy'] as const)('needs no second check of its signature: %s', async (name) => {

@@ -112,8 +112,12 @@ export function authenticated(user: UserInfo): UserInfo {
 }
 
 /** The token from the `Authorization` header, or from the subprotocol list for WebSockets of browsers. */
-function bearerToken(request: Pick<IncomingMessage, 'headers'>): string | undefined {
-  const match = /^Bearer +(\S+)\s*$/i.exec(request.headers.authorization ?? '');
+export function bearerToken(request: Pick<IncomingMessage, 'headers'>): string | undefined {
+  const { authorization = '' } = request.headers;
+  // The expression takes half as long as the token's hash. These three are the only white space that a header can contain.
+  const rest = authorization.startsWith('Bearer ') ? authorization.slice('Bearer '.length) : '';
+  if (rest !== '' && !rest.includes(' ') && !rest.includes('\t') && !rest.includes('\u00a0')) return rest;
+  const match = /^Bearer +(\S+)\s*$/i.exec(authorization);
   if (match !== null) return match[1];
   const protocols = request.headers['sec-websocket-protocol'] ?? '';
   const encoded = /base64url\.bearer\.authorization\.k8s\.io\.([A-Za-z0-9_-]+)/.exec(protocols)?.[1];

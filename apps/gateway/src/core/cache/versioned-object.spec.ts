@@ -14,6 +14,22 @@ test('an encoded object has its resourceVersion, between the texts around it', (
   ]);
 });
 
+test('an object is encoded as by JSON.stringify, with any revision and texts around it', () => {
+  const revisions = fc.oneof(fc.constant(0), fc.maxSafeNat());
+  const property = fc.property(
+    fc.string({ unit: 'grapheme' }),
+    revisions,
+    fc.string(),
+    fc.string(),
+    (value, revision, before, after) => {
+      const metadata = { resourceVersion: revision === 0 ? undefined : String(revision), name: 'a' };
+      const expected = JSON.stringify({ kind: 'ConfigMap', apiVersion: 'v1', metadata, data: { value } });
+      expect(config('a', value, revision).encode(before, after).toString()).toBe(before + expected + after);
+    },
+  );
+  fc.assert(property);
+});
+
 test.each([true, false])('an array has all objects, with kind and apiVersion: %s', (withType) => {
   const objects = [config('a', '', 1), config('b', 'x'.repeat(50), 1_000_000), config('c', '€', 20)];
   const type = withType ? { apiVersion: 'v1', kind: 'ConfigMap' } : {};

@@ -1,6 +1,7 @@
 import {
   type DeepReadonly,
   type KubernetesObject,
+  type ObjectMeta,
   decodeFrozenJson,
   deepFreeze,
   encodeJson,
@@ -34,17 +35,24 @@ export class VersionedObject {
   /** The encoded beginning of the object. */
   private get head(): string {
     const prefix = Buffer.from(this.value.buffer, this.value.byteOffset, this.metadataStart).toString('latin1');
-    return this.revision === 0 ? prefix : `${prefix}"resourceVersion":"${this.revision}",`;
+    return prefix + this.revisionField;
+  }
+
+  private get revisionField(): string {
+    return this.revision === 0 ? '' : `"resourceVersion":"${this.revision}",`;
   }
 
   /** Encodes the object with a text before and after it, for example those that make it a watch event. Both must be ASCII. */
   encode(before: string, after: string): Buffer {
-    const start = before + this.head;
-    const end = start.length + this.value.byteLength - this.metadataStart;
+    const { revisionField, metadataStart, value } = this;
+    const fieldStart = before.length + metadataStart;
+    const end = before.length + revisionField.length + value.byteLength;
     const bytes = Buffer.allocUnsafe(end + after.length);
-    this.copyRest(bytes, start.length);
-    bytes.write(start, 0, 'latin1');
-    bytes.write(after, end, 'latin1');
+    this.copyRest(bytes, fieldStart + revisionField.length);
+    writeAscii(bytes, before, 0);
+    for (let index = 0; index < metadataStart; index++) bytes[before.length + index] = value[index]!;
+    writeAscii(bytes, revisionField, fieldStart);
+    writeAscii(bytes, after, end);
     return bytes;
   }
 
@@ -142,6 +150,11 @@ export class VersionedObject {
   }
 }
 
+/** For a few dozen characters, this is faster than the native call of `Buffer.write`. */
+function writeAscii(target: Buffer, text: string, position: number): void {
+  for (let index = 0; index < text.length; index++) target[position + index] = text.charCodeAt(index);
+}
+
 const metadataField = Buffer.from('"metadata":{');
 
 /** The most bytes of a character in UTF-8. */
@@ -150,10 +163,9 @@ const characterBytes = 4;
 /** Encodes an object for the store. @param reusable the result is a view of it if the object fits */
 export function encodeForStore(object: KubernetesObject, reusable?: Buffer): Buffer {
   const { kind, apiVersion, metadata = {}, ...rest } = object;
-  const { resourceVersion: _dropped, ...storedMetadata } = metadata;
   const head = `{"kind":${JSON.stringify(kind)},"apiVersion":${JSON.stringify(apiVersion)},"metadata":`;
   const tail = encodeJson(rest);
-  const text = `${head}${encodeJson(storedMetadata)}${tail === '{}' ? '}' : `,${tail.slice(1)}`}`;
+  const text = `${head}${encodeJson(withoutRevision(metadata))}${tail === '{}' ? '}' : `,${tail.slice(1)}`}`;
   if (reusable === undefined || text.length > reusable.length) return Buffer.from(text, 'utf8');
   const length = reusable.write(text, 'utf8');
   // `write` stops before a character that does not fit.
@@ -210,13 +222,17 @@ export function versioned(key: string, object: KubernetesObject, revision: numbe
   return new VersionedObject(key, deepFreeze(atRevision(object, revision)), revision, value, metadataStartOf(value));
 }
 
-function atRevision(
-  { kind, apiVersion, metadata = {}, ...rest }: KubernetesObject,
-  revision: number,
-): KubernetesObject {
-  const { resourceVersion: _dropped, ...own } = metadata;
-  const current = revision > 0 ? withFields(own, { resourceVersion: String(revision) }) : own;
-  return { kind, apiVersion, metadata: current, ...rest };
+function atRevision(object: KubernetesObject, revision: number): KubernetesObject {
+  const { kind, apiVersion, metadata = {} } = object;
+  const ordered = { kind, apiVersion, metadata, ...object };
+  ordered.metadata = withFields(withoutRevision(metadata), revision > 0 ? { resourceVersion: String(revision) } : {});
+  return ordered;
+}
+
+function withoutRevision(metadata: ObjectMeta): ObjectMeta {
+  if (!('resourceVersion' in metadata)) return metadata;
+  const { resourceVersion: _dropped, ...rest } = metadata;
+  return rest;
 }
 
 /** Offset of the metadata fields; less than the length of `metadataField` if there are none. */

@@ -59,16 +59,15 @@ export function resolveRequestInfo(method: string, path: string, query: URLSearc
   if (parts.length < 3) return other;
   const prefix = parts[0] ?? '';
   if (prefix !== 'api' && prefix !== 'apis') return other;
-  parts = parts.slice(1);
   let group = '';
   if (prefix === 'apis') {
     // /apis/<group>/<version> alone is discovery.
-    if (parts.length < 3) return { ...other, prefix };
-    group = parts[0] ?? '';
-    parts = parts.slice(1);
+    if (parts.length < 4) return { ...other, prefix };
+    group = parts[1] ?? '';
   }
-  const version = parts[0] ?? '';
-  parts = parts.slice(1);
+  const versionIndex = prefix === 'apis' ? 2 : 1;
+  const version = parts[versionIndex] ?? '';
+  parts = parts.slice(versionIndex + 1);
 
   let verb = methodVerbs[method] ?? '';
   const special = parts[0] ?? '';

@@ -404,10 +404,11 @@ function replaces(
 }
 
 /** Removes and returns the name that the client has generated, so that the object has no name during admission. */
-function withdrawName({ metadata = {} }: KubernetesObject): string | undefined {
-  const { name = '', generateName: prefix = '' } = metadata;
-  if (name === '' || prefix === '') return undefined;
-  delete metadata.name;
+function withdrawName(object: KubernetesObject): string | undefined {
+  // `delete` would make V8 store the metadata as a hash table, which slows all later steps.
+  const { name = '', ...metadata } = object.metadata ?? {};
+  if (name === '' || (metadata.generateName ?? '') === '') return undefined;
+  object.metadata = metadata;
   return name;
 }
 

@@ -43,7 +43,7 @@ export class PodAdmission {
       allocatable: { ...extendedResources(node.object), ...node.allocatable },
       maxPods: config.maxPods,
       node: node.object ?? { metadata: { name: node.name, labels: nodeLabels(config) } },
-      pods: this.pods.admitted().filter((other) => uidOf(other) !== uidOf(pod)),
+      pods: this.pods.admitted(uidOf(pod)),
     };
     return this.pressure.admit(pod) ?? this.checkSysctls(pod) ?? admitPod(pod, room);
   }

@@ -22,12 +22,14 @@ export function resourceQuotaAdmission(
     name: 'ResourceQuota',
     // Also checked here, because upstream reports an exceeded quota before it looks for an object with the same name.
     async validate(request) {
+      if (limited.length === 0 && quotas.cached(request.namespace).length === 0) return;
       const charge = chargeFor(request, context);
       if (charge === undefined) return;
       if (limited.length > 0 && charge.isUnlimited !== true) await requireQuota(request, charge, limited, quotas);
       await ledger.check(request.namespace, changeFor(request, charge));
     },
     async reserve(request) {
+      if (quotas.cached(request.namespace).length === 0) return undefined;
       const charge = chargeFor(request, context);
       return charge === undefined ? undefined : ledger.charge(request.namespace, changeFor(request, charge));
     },
