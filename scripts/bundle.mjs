@@ -25,6 +25,8 @@ const preloaded = [
   'apps/local/src/up/foreground.js',
   'apps/composition/src/config/resolve-config.js',
 ];
+const declarations =
+  /^dist\/apps\/(?!nestor|server).*(component|(?<!from-)settings|cached-fields|reserved|thresholds|sysctls)\.js$/;
 /** Packages that are loaded on first use, from `node_modules`. */
 const unbundled = ['pg', 'typeorm'];
 /**
@@ -44,6 +46,19 @@ const patches = [
     files: /\/@nestjs\/common\/services\/(console-)?logger\.service\.js$/,
     find: 'new Intl.DateTimeFormat(',
     replacement: '((...args) => ({ format: (time) => new Intl.DateTimeFormat(...args).format(time) }))(',
+  },
+  // Nest uses a few of rxjs's 200 modules. Each export is a getter already, which now loads its module.
+  {
+    files: /\/rxjs\/dist\/cjs\/(operators\/)?index\.js$/,
+    find: /var (\w+) = (require\(.*\));\n((?:Object\.defineProperty.*\n)+)/g,
+    replacement: (_, name, load, getters) =>
+      `var ${name};${getters.replaceAll(`return ${name}.`, `return (${name} ??= ${load}).`)}`,
+  },
+  // An application context has no transport, so it does not need @nestjs/microservices.
+  {
+    files: /\/@nestjs\/core\/nest-application\.js$/,
+    find: /(const \{ MicroservicesModule \} = .*\n)([^]*?)(?=this\.microservicesModule = )/g,
+    replacement: '$2$1',
   },
   // At the first response, V8 would optimize undici's HTTP parser for 0.3 s, and a command cannot exit until that has ended.
   {
@@ -124,6 +139,8 @@ function adapt(path, code) {
 function partOf(path) {
   // Each command needs the flags of all groups, but not their actions.
   if (/^dist\/apps\/nestor\/.*-commands\.js$/.test(path)) return posix.dirname(`dist/${cli}`);
+  // Each process needs the declarations of all components, but only its own components' code.
+  if (declarations.test(path)) return 'dist/apps/declarations';
   const [inPackage] = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? [];
   return inPackage ?? posix.dirname(path).split('/').slice(0, 5).join('/');
 }

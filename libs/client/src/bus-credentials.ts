@@ -120,7 +120,18 @@ class Renewal implements RenewedBusIdentity {
     const { clock, random, userAgent } = this.options;
     const { caPem: ca, certificatePem: cert, keyPem: key } = this.options.tls();
     const busKey = await createBusKey();
-    const client = createHttpClient({ server, ca, cert, key, clock, random, userAgent, deadlineMs, connections: 1 });
+    const client = createHttpClient({
+      server,
+      ca,
+      cert,
+      key,
+      clock,
+      random,
+      userAgent,
+      deadlineMs,
+      connections: 1,
+      isShortLived: true,
+    });
     try {
       const body = { publicKey: busKey.publicKey };
       const post = () => client.raw({ method: 'POST', path: BUS_CREDENTIALS_PATH, body });

@@ -24,7 +24,7 @@ export interface HttpClientOptions extends ServerAccess, TransportClientOptions 
   readonly userAgent: string;
   /** The maximum number of connections. Default 8. */
   readonly connections?: number;
-  /** For a command that makes few requests, and must start quickly. */
+  /** For a client that makes few requests. It starts more quickly, and needs less memory. */
   readonly isShortLived?: boolean;
   /** Gets the text of each `Warning` header, except in watches. */
   readonly onWarning?: (text: string) => void;

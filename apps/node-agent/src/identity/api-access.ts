@@ -24,6 +24,7 @@ export function httpConnect({ clock, random }: HttpConnectOptions): Connect {
       clock,
       random,
       connections: 1,
+      isShortLived: true,
       userAgent: 'kubelet/v1.36.2',
       ...('token' in credentials
         ? { token: credentials.token }
