@@ -60,7 +60,12 @@ function serverStoreOptions({ settings }: Process, onServers: (count: number) =>
     onServers(urls.length);
     return urls;
   };
-  return { prefersFirstEndpoint: true, keepAliveMs: scaleTimeout(3_000), readEndpoints };
+  return {
+    prefersFirstEndpoint: true,
+    keepAliveMs: scaleTimeout(3_000),
+    restartMs: scaleTimeout(20_000),
+    readEndpoints,
+  };
 }
 
 export function storeOptions({ settings, keyPair, clock, random, logger }: Process): ConnectStoreOptions {

@@ -21,8 +21,8 @@ const MIN_CONNECT_MS = 4_000;
 export class Connection {
   /** Time of the last failure on the monotonic clock. */
   failedAt = -Infinity;
+  respondedAt = -Infinity;
   private client: Client;
-  private respondedAt = -Infinity;
   private connecting: Timer | undefined;
   private isClosed = false;
   private readonly removeRenewalListener: (() => void) | undefined;

@@ -30,6 +30,13 @@ export class Connections {
     return this.all.length;
   }
 
+  /** How much longer requests wait for the only endpoint, because it may be restarting. */
+  get restartWaitMs(): number {
+    const [only] = this.all;
+    if (this.size > 1 || only?.isReady !== false) return 0;
+    return Math.max(0, only.respondedAt + (this.options.restartMs ?? 0) - this.options.clock.monotonic());
+  }
+
   /** Returns a connection that is ready. Rejects with `unavailable` after `timeoutMs`, or with the signal's reason. */
   async ready(timeoutMs: number, signal: AbortSignal): Promise<Connection> {
     return this.best() ?? this.wait(timeoutMs, signal);

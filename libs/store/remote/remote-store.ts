@@ -178,10 +178,12 @@ export class RemoteStore implements KeyValueStore {
   private async call<Response extends EtcdResponse>(safety: Safety, attempt: Attempt<Response>): Promise<Response> {
     const { clock, random } = this.options;
     const { signal } = this.closed;
-    const deadline = clock.monotonic() + this.timeoutMs;
+    const usualDeadline = clock.monotonic() + this.timeoutMs;
+    let deadline = usualDeadline;
     signal.throwIfAborted();
     if (safety === 'once' && this.opening.size > 0) await this.watchesOpened(deadline);
     for (let count = 0; ; count++) {
+      deadline = Math.max(deadline, usualDeadline + this.connections.restartWaitMs);
       const connection = await this.connections.ready(Math.max(0, deadline - clock.monotonic()), signal);
       const left = deadline - clock.monotonic();
       // If there are other endpoints, leave time to try one of them.

@@ -23,6 +23,8 @@ known.set('etcdserver: mvcc: database space exceeded', 'no-space');
 
 /** Messages of errors that guarantee that the request had no effect. */
 const refusals = new Set([storeErrors.tooManyRequests().message]);
+/** grpc-js has not sent the call, or a server that is stopping has refused its stream. Only the text tells. */
+const unsent = /^(No connection established|Stream refused by server)/;
 
 export interface Failure {
   readonly error: StoreError;
@@ -63,6 +65,6 @@ export function failureOf({ code, details }: ServiceError): Failure {
   return {
     error: new StoreError('unavailable', details === '' ? `gRPC status ${status[code]}` : details),
     isTransient: true,
-    hadNoEffect: refusals.has(details),
+    hadNoEffect: refusals.has(details) || unsent.test(details),
   };
 }

@@ -22,6 +22,8 @@ export interface ConnectStoreOptions extends BaseDependencies {
   readonly readEndpoints?: () => Promise<readonly string[]>;
   /** Use the first endpoint whenever it is connected, also after it has failed. For a member on the same machine. */
   readonly prefersFirstEndpoint?: boolean;
+  /** If the only endpoint is disconnected, requests wait for it until this long after its last response, in addition to their limit. */
+  readonly restartMs?: number;
   readonly tls?: ConnectTls;
   /** Limit for one request, including all attempts. Default 5,000. */
   readonly requestTimeoutMs?: number;
