@@ -60,6 +60,8 @@ const gatewaySilenceMs = 5_000;
  * pings after that, a dead broker is detected in three seconds.
  */
 const pingAfterIdleMs = 1_100;
+/** A single server sends that heartbeat less often, and there is no other broker to move to. */
+const pingOnlyBrokerMs = 3_100;
 const failoverPingMs = scaleTimeout(950);
 
 /** The same limit as for HTTP bodies. It keeps recursive functions on messages from overflowing the stack. */
@@ -180,7 +182,10 @@ class NatsBus implements Bus {
         return queue.gap();
       }
       if (subject === idleSubject && this.brokers !== undefined)
-        loadClient().postponePing(this.connection, pingAfterIdleMs);
+        loadClient().postponePing(
+          this.connection,
+          this.brokers.servers.length > 1 ? pingAfterIdleMs : pingOnlyBrokerMs,
+        );
       const payload = this.decode(message);
       if (payload === undefined) queue.gap();
       else queue.push({ subject: message.subject, payload });

@@ -74,7 +74,8 @@ function meshBlock(host: string, { name = 'nestor', port, hosts, tls, hasLocalGa
   const routes = hosts.map((other) => `nats://${other.includes(':') ? `[${other}]` : other}:${port}`);
   const requests = '{ deny: ["nestor.api.>"] }';
   const permissions = hasLocalGateways ? `  permissions: { import: ${requests}, export: ${requests} }\n` : '';
-  return `ping_interval: "2s"
+  // Frequent pings reveal a lost route. A single broker has none.
+  return `ping_interval: "${hosts.length === 0 ? 10 : 2}s"
 ping_max: ${scaleTimeout(3)}
 write_deadline: "5s"
 cluster: {

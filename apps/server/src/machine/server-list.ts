@@ -7,6 +7,8 @@ import { type Logger } from '#telemetry';
 import { LocalServer, LOGGER, serverOf } from './local-server';
 
 const POLL_MS = 1_000;
+/** While the store has one member. A second one is a learner first, and needs some seconds to start. */
+const ALONE_POLL_MS = 4_000;
 
 /** The cluster's servers, which are the members of its store. Follows this server's member, and keeps a copy on the disk. */
 @Injectable()
@@ -15,6 +17,7 @@ export class ServerList {
   /** Resolves when this server's member votes, and so serves requests. */
   readonly voting = new Promise<void>((resolve) => (this.onVoting = resolve));
   private servers: readonly ServerAddress[];
+  private isAlone = false;
   private operator: StoreOperator | undefined;
   private readonly listeners = new Set<() => void>();
 
@@ -45,7 +48,7 @@ export class ServerList {
         this.disconnect();
       });
       // Rejects only if the signal aborts, which ends the loop.
-      await delay(systemClock, POLL_MS, signal).catch(() => undefined);
+      await delay(systemClock, this.isAlone ? ALONE_POLL_MS : POLL_MS, signal).catch(() => undefined);
     }
     this.disconnect();
   }
@@ -65,6 +68,7 @@ export class ServerList {
     // A new member replays the history, in which others are missing or have not left yet.
     if (!members.some(({ name, isLearner }) => name === self.name && !isLearner)) return;
     this.onVoting?.();
+    this.isAlone = members.length === 1;
     if (jsonEquals(servers, this.servers)) return;
     await writeFileAtomically(directory.serversFile, `${JSON.stringify(servers)}\n`);
     this.servers = servers;
@@ -72,6 +76,7 @@ export class ServerList {
   }
 
   private disconnect(): void {
+    this.isAlone = false;
     this.operator?.close();
     this.operator = undefined;
   }
