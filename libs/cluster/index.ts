@@ -110,7 +110,13 @@ export {
   unitRoot,
 } from './src/servers/server-directory';
 export { healthPorts, peerUrl, type ProcessName, serverPorts, storeUrl } from './src/servers/server-ports';
-export { releaseStartupMemory } from './src/startup-memory';
+export {
+  sharedProcessName,
+  type SharedProcessReport,
+  type SharedProcessRequest,
+  sharingProcesses,
+} from './src/servers/shared-process';
+export { releaseServerMemory, releaseStartupMemory } from './src/startup-memory';
 export {
   administratorAccess,
   type AdministratorAccess,

@@ -28,5 +28,5 @@ export {
   isProcessRunning,
 } from './src/run-program';
 export { RuntimeError, type RuntimeErrorCode } from './src/runtime-error';
-export { SupervisedProcess } from './src/supervised-process';
+export { type SupervisedChild, SupervisedProcess } from './src/supervised-process';
 export { unescapePath, mountsBelow, isWithin } from './src/mount-info';

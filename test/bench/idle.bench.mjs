@@ -71,7 +71,7 @@ async function processes() {
 }
 
 async function servers(...hosts) {
-  await lab.formCluster('--runtime native', hosts);
+  await lab.formCluster('--runtime native --ingress', hosts);
   // These fields count hundredths of a second, for a process and for its children that have ended.
   const command = `for pid in $(pgrep -f 'nestor (server|run)|^nats-server'); do cat /proc/$pid/stat; done |
     awk '{ sum += $14 + $15 + $16 + $17 } END { print 10 * sum }'`;
@@ -94,6 +94,28 @@ async function serverWithPods(host) {
     `echo '${JSON.stringify(pods)}' | kubectl create -f -; kubectl rollout status deploy/idle --timeout 3m`,
   );
   return read;
+}
+
+/** Estimates the proportional set size on a machine of its own: other clusters here share the pages of the programs, which would lower it. */
+async function reportMemory(host) {
+  const script = `for pid in $(pgrep -f '[n]estor (server|run)|^nats-server'); do
+    awk -v name="$(tr '\\0' ' ' </proc/$pid/cmdline | grep -oE '(run [a-z-]+|nats-server|server) ' | head -1)" \\
+      '/^Rss:/ { rss = $2 } /^Anonymous:/ { print name, ",", $2, ",", rss - $2 }' /proc/$pid/smaps_rollup; done`;
+  const rows = (await lab.sh(host, script))
+    .trim()
+    .split('\n')
+    .map((line) => line.split(','));
+  const mapped = (isNats) =>
+    Math.max(...rows.filter(([name]) => name.startsWith('nats') === isNats).map((row) => Number(row[2])));
+  rows.push(['pages of node and nats-server', mapped(true) + mapped(false)]);
+  for (const [name, kib] of rows)
+    process.stdout.write(`  ${name.padEnd(50)} ${(kib / 1024).toFixed(0).padStart(7)} MB\n`);
+  report(
+    'memory of one server',
+    rows.reduce((sum, [, kib]) => sum + kib / 1024, 0),
+    250,
+    'MB',
+  );
 }
 
 const { KUBE_APISERVER } = process.env;
@@ -119,6 +141,7 @@ try {
     if (KUBE_APISERVER && goal) report(name, percents[index], Number((goal * percents[0]).toFixed(2)), '%');
     else process.stdout.write(`${name.padEnd(52)} ${percents[index].toFixed(2).padStart(7)} %\n`);
   }
+  if (clusters.some(({ name }) => name === 'one server')) await reportMemory('host1');
 } finally {
   for (const stop of stops.reverse()) await stop();
 }

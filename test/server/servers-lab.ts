@@ -14,6 +14,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { removeDirectory } from '#host';
+import { healthPorts, sharingProcesses } from '#cluster';
 import { type ClusterStatus } from '../../apps/server';
 import { Machine, removeCgroups } from '../engine/network/machine';
 import { NamespaceLab } from '../engine/network/namespace-lab';
@@ -187,6 +188,12 @@ export class ServersLab extends NamespaceLab {
   /** Starts an existing server, as its systemd unit would. */
   startServer(host: string): void {
     this.supervise(host, 'run');
+  }
+
+  /** The pids of the store, the gateway and the controllers of a server, without repeats. */
+  async controlPlanePids(host: string): Promise<string[]> {
+    const ports = sharingProcesses.map((name) => `sport = :${healthPorts[name]}`).join(' or ');
+    return [...new Set((await this.sh(host, `ss -Hltnp ${ports}`)).match(/(?<=pid=)\d+/g))];
   }
 
   /** What `nestor status` prints on the host, also if the cluster is not healthy. */

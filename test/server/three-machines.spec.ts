@@ -108,9 +108,15 @@ describeWith(
       await expectClean('host2');
     });
 
-    it('joins two more servers at the same time', async () => {
+    it('joins two more servers at the same time, without a failed request to the API', async () => {
+      expect(await lab.controlPlanePids('host1')).toHaveLength(1);
+      const client = lab.start('host1', 'exec node test/server/steady-client.mjs');
+      await client.printed(/started/);
       const outputs = await Promise.all(stepsOf('Create the cluster').slice(1).map(run));
       expect(outputs.join('')).toContain('The cluster has 3 servers, of which 1 may fail.');
+      await client.stop();
+      expect(client.output).toBe('started\nall writes were stored and watched\n');
+      for (const host of lab.hosts) expect(await lab.controlPlanePids(host)).toHaveLength(3);
     });
 
     it('runs pods behind a node port, with cluster DNS', async () => {

@@ -84,6 +84,13 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'the visitors of a single server', (
     expect(await lab.sh('host2', `${curl()}/client; ${curl('[fd00::11]')}/client`)).toBe('10.0.0.12\nfd00::12\n');
   });
 
+  it('do not notice a crash of the control plane, which comes back as three processes', async () => {
+    const shared = await lab.controlPlanePids('host1');
+    expect(shared).toHaveLength(1);
+    await expectUnnoticed(() => sh(`kill -KILL ${shared[0]}`).then(() => lab.waitUntilHealthy('host1')));
+    expect(await lab.controlPlanePids('host1')).toHaveLength(3);
+  });
+
   it('do not notice a change of settings, also of DNS', () =>
     expectUnnoticed(() => sh('nestor server config set components.gateway.EVENT_TTL=2h components.dns.DNS_TTL=6')));
 
@@ -113,6 +120,13 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'the visitors of a single server', (
         await expect(change).rejects.toThrow('ingress is not ready');
         expect(readFileSync(lab.path('host1', 'cluster.yaml'), 'utf8')).not.toContain('10.0.0.99');
       }));
+
+    it('do not notice when the control plane gets separate processes, or one again', async () => {
+      for (const isSeparate of [true, false]) {
+        await expectUnnoticed(() => sh(`nestor server config set separateProcesses=${isSeparate}`));
+        expect(await lab.controlPlanePids('host1')).toHaveLength(isSeparate ? 3 : 1);
+      }
+    });
 
     it('get a new ingress when the adopted one is killed', async () => {
       await sh(`kill -KILL ${await pids('ingress')}`);

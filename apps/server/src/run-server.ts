@@ -8,7 +8,7 @@ import {
   lastingProcesses,
   lockDirectory,
   recordProcess,
-  releaseStartupMemory,
+  releaseServerMemory,
   unitRoot,
 } from '#cluster';
 import { UserError } from '#machinery';
@@ -89,7 +89,7 @@ export async function startServer(dataDir: string): Promise<RunningServer> {
     await close();
     throw error;
   }
-  void releaseStartupMemory(lifetime.signal);
+  void releaseServerMemory(directory, lifetime.signal);
   return { stop, stopped: lifetime.ended.finally(close) };
 }
 

@@ -65,7 +65,12 @@ export async function withCluster<T>(
   use: (client: ClosableObjectClient) => Promise<T>,
   onWarning?: (text: string) => void,
 ): Promise<T> {
-  const client = createKubeconfigClient(access, { userAgent: 'nestor/v1.36.2', connections: 1, onWarning });
+  const client = createKubeconfigClient(access, {
+    userAgent: 'nestor/v1.36.2',
+    connections: 1,
+    isShortLived: true,
+    onWarning,
+  });
   try {
     return await use(client);
   } catch (error) {

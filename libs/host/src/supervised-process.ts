@@ -1,9 +1,15 @@
 import { type ChildProcess } from 'node:child_process';
+import { type EventEmitter } from 'node:events';
 import { type Clock, errorMessage, type Timer } from '#machinery';
+
+/** A child process, or a stand-in that emits its events `error`, `exit` and `close`. */
+export type SupervisedChild = EventEmitter &
+  Pick<ChildProcess, 'pid' | 'kill'> &
+  Partial<Pick<ChildProcess, 'connected' | 'disconnect' | 'stdio' | 'unref'>>;
 
 export interface SupervisedProcessOptions {
   /** Called for each start. An exception counts as an exit. */
-  readonly spawn: () => ChildProcess;
+  readonly spawn: () => SupervisedChild;
   /** Called after an unplanned exit, with the delay before the restart. `stop` cancels the restart. */
   readonly onExit: (how: string, delayMs: number) => void;
   /** Appended to the exit code or signal, when the process's output has been read. */
@@ -25,7 +31,7 @@ export class SupervisedProcess {
   restarts = 0;
   /** How the last unplanned exit happened, with the process's explanation. */
   lastExit: string | undefined;
-  private child: ChildProcess | undefined;
+  private child: SupervisedChild | undefined;
   private exited: Promise<void> = Promise.resolve();
   private isWanted = false;
   private delayMs = 0;
@@ -66,9 +72,9 @@ export class SupervisedProcess {
   release(): void {
     this.isWanted = false;
     this.timer?.cancel();
-    if (this.child?.connected) this.child.disconnect();
+    if (this.child?.connected) this.child.disconnect?.();
     for (const pipe of this.child?.stdio ?? []) pipe?.destroy();
-    this.child?.unref();
+    this.child?.unref?.();
   }
 
   private spawn(): void {
@@ -83,8 +89,8 @@ export class SupervisedProcess {
   private run(): Promise<string> {
     return new Promise((resolve, reject) => {
       const child = (this.child = this.options.spawn());
-      child.on('error', (error) => child.pid === undefined && reject(error));
-      child.once('exit', (code, signal) => {
+      child.on('error', (error: Error) => child.pid === undefined && reject(error));
+      child.once('exit', (code: number | null, signal: string | null) => {
         // Its last lines may arrive after the exit. Its own children may keep the pipes open for good.
         const report = (): void => resolve(`${signal ?? `exit code ${code}`}${this.options.explainExit?.() ?? ''}`);
         const limit = setTimeout(report, OUTPUT_MS);

@@ -116,6 +116,11 @@ export const serverOptions = {
     default: '24h',
     help: 'nestor server: how long the data of a deleted claim stays for nestor volume undelete; 0 deletes it at once',
   },
+  separateProcesses: {
+    kind: 'bool',
+    default: 'false',
+    help: 'nestor server: a single server, too, runs store, gateway and controllers as three processes, which use more cores and memory',
+  },
   storeReserve: {
     kind: 'integer',
     bounds: [8, 2 ** 20],

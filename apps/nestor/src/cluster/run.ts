@@ -1,14 +1,36 @@
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { digestVariable, isServerDirectory, releaseStartupMemory, serverDirectory } from '#cluster';
+import {
+  digestVariable,
+  isServerDirectory,
+  releaseServerMemory,
+  releaseStartupMemory,
+  serverDirectory,
+  sharedProcessName,
+} from '#cluster';
 import { nearestName, nodeNameOf, UserError } from '#machinery';
-import { type Declaration, processSettings, processUser, runProcess } from '#process';
+import { type App, type Declaration, processSettings, processUser, runProcess } from '#process';
 import { components, electedComponents } from '../../../components';
 import { runLasting } from './run-lasting';
+import { runShared } from './run-shared';
 
 /** Runs components in this process, each with its own identity and its own connection to NATS. Ends the process when they have stopped. */
 export async function runComponents(names: readonly string[], { pki }: { readonly pki?: string }): Promise<void> {
+  const root = pki && join(pki, '..', '..');
+  const server = root && isServerDirectory(root) ? serverDirectory(root) : undefined;
+  const { signal } = new AbortController();
+  const releaseMemory = (): Promise<void> =>
+    server ? releaseServerMemory(server, signal) : releaseStartupMemory(signal);
+  if (process.connected && names.join() === sharedProcessName)
+    return runShared((name, env) => chooseApps([name], pki, env), releaseMemory);
+  const apps = chooseApps(names, pki, process.env);
+  if (server === undefined || !process.env[digestVariable]) await runProcess(apps);
+  else await runLasting(names.join(), apps, server);
+  await releaseMemory();
+}
+
+function chooseApps(names: readonly string[], pki: string | undefined, variables: NodeJS.ProcessEnv): App[] {
   const known = ['controllers', ...components.map(({ name }) => name)];
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) {
@@ -17,16 +39,13 @@ export async function runComponents(names: readonly string[], { pki }: { readonl
       `there is no component ${unknown}; ${meant === undefined ? `there are ${known.join(', ')}` : `did you mean ${meant}?`}`,
     );
   }
-  checkPrefixes(process.env);
+  checkPrefixes(variables);
   const controllers = names.includes('controllers') ? electedComponents() : [];
   const chosen = components.filter((component) => names.includes(component.name) || controllers.includes(component));
-  const apps = chosen.map((component) => {
-    const env = environmentOf(component, process.env);
+  return chosen.map((component) => {
+    const env = environmentOf(component, variables);
     return { component, env: pki === undefined ? env : { ...identityOf(component, pki, env), ...env } };
   });
-  if (pki === undefined || !process.env[digestVariable]) await runProcess(apps);
-  else await runLasting(names.join(), apps, serverDirectory(join(pki, '..', '..')));
-  await releaseStartupMemory(new AbortController().signal);
 }
 
 function prefixOf(component: string): string {

@@ -14,6 +14,7 @@ import { findOverlayPort } from '../machine/overlay-checks';
 import { clusterPorts, unreachablePorts } from '../machine/port-checks';
 import { ServerStore } from '../machine/server-store';
 import { askServer } from '../machine/supervisor-client';
+import { ProcessGroup } from '../processes/process-group';
 import { verifyCredential } from './join-token';
 import { type ServerMember, ServerMembers } from './members';
 import {
@@ -33,17 +34,21 @@ const DATAGRAMS = 3;
 @Injectable()
 export class ServerAdmissions {
   private readonly changes = new Semaphore(1);
+  /** Pending while the store restarts for the first join. Other applicants wait for it. */
+  private separating: Promise<void> | undefined;
 
   constructor(
     private readonly local: LocalServer,
     private readonly members: ServerMembers,
     private readonly store: ServerStore,
+    private readonly processes: ProcessGroup,
     private readonly lifetime: Lifetime,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   async check(body: unknown): Promise<Invitation> {
-    const voters = await this.checkApplicant(await this.authenticate(body));
+    const applicant = await this.authenticate(body);
+    const voters = await this.changes.run(() => this.checkApplicant(applicant));
     const { cluster, directory, self } = this.local;
     return {
       cluster,
@@ -75,6 +80,9 @@ export class ServerAdmissions {
       if (learner !== undefined && learner.address !== applicant.address) return null;
       // An earlier attempt from the same machine.
       if (learner !== undefined) await members.remove(learner);
+      // A busy gateway in its thread would delay the member's heartbeats.
+      this.separating = this.processes.separate();
+      await this.separating;
       const keys = await readKeys(this.local.directory.authority);
       const { id } = await members.operate((operator) => operator.memberAdd([peerUrl(applicant.address)], true));
       this.removeIfAbandoned(id).catch((error: unknown) => {
@@ -94,6 +102,7 @@ export class ServerAdmissions {
 
   private async authenticate(body: unknown): Promise<Applicant> {
     const { token, name, address } = isObject(body) ? body : ({} as Record<string, unknown>);
+    await Promise.allSettled([this.separating]);
     await this.store.use((store) => verifyCredential(store, token, systemClock.now()));
     if (
       typeof name !== 'string' ||

@@ -10,6 +10,7 @@ import {
   type ProcessName,
   type ServerAddress,
   serverPorts,
+  sharedProcessName,
   storeUrl,
   version,
 } from '#cluster';
@@ -25,6 +26,14 @@ import { dashboardKeyFile } from './dashboard-key';
 import { type ProcessCommand } from './supervised-process';
 
 type Variables = Readonly<Record<string, string>>;
+
+/** Each of glibc's arenas keeps freed memory. */
+const mallocVariables: Variables = { MALLOC_ARENA_MAX: '2' };
+
+export function sharedProcessCommand({ directory }: LocalServer): ProcessCommand {
+  const argv = [process.execPath, nestorProgram, 'run', sharedProcessName, '--pki', directory.serverPki] as const;
+  return { argv, env: { ...mallocVariables, ...inheritedVariables() }, hasChannel: true };
+}
 
 /** The command that starts one of a server's processes. `servers` lists all servers, this one first. */
 export function commandOf(
@@ -57,8 +66,7 @@ export function commandOf(
   return {
     argv: [process.execPath, nestorProgram, 'run', ...names, '--pki', directory.serverPki],
     env: {
-      // Each of glibc's arenas keeps freed memory.
-      MALLOC_ARENA_MAX: '2',
+      ...mallocVariables,
       ...inheritedVariables(),
       ...settings,
       ...(lastingProcesses.includes(name) && { [digestVariable]: computeDigest(settings) }),

@@ -7,6 +7,7 @@ import {
   lastingProcesses,
   processLogLimits,
   type ProcessName,
+  sharingProcesses,
 } from '#cluster';
 import { delay, getOrCreate, scaleTimeout, systemClock, UserError } from '#machinery';
 import { RotatingLog, type SupervisedProcess } from '#host';
@@ -17,8 +18,9 @@ import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
 import { pollDelayMs } from './poll-delay';
-import { commandOf } from './process-commands';
-import { type ProcessCommand, superviseProcess } from './supervised-process';
+import { commandOf, sharedProcessCommand } from './process-commands';
+import { SharedProcess } from './shared-process';
+import { type ProcessCommand, spawnProcess, superviseProcess } from './supervised-process';
 
 export interface ProcessStatus {
   readonly name: ProcessName;
@@ -43,6 +45,7 @@ export class ProcessGroup {
   private readonly adopted = new Map<ProcessName, NodeJS.Timeout>();
   private readonly removed = new Set<ProcessName>();
   private readonly logs = new Map<ProcessName, RotatingLog>();
+  private shared: SharedProcess | undefined;
 
   constructor(
     private readonly local: LocalServer,
@@ -96,6 +99,11 @@ export class ProcessGroup {
     this.lifetime.signal.throwIfAborted();
     getOrCreate(this.processes, name, () => this.create(name)).start();
     await this.waitUntilReady(name);
+  }
+
+  /** Moves the store and the controllers out of the gateway's process, if they share it. Requests to the API wait for the store meanwhile. */
+  async separate(): Promise<void> {
+    for (const name of ['store', 'controllers'] as const) if (this.shared?.has(name)) await this.restart(name);
   }
 
   /** Makes `nats-server` read its configuration and certificates again. */
@@ -180,7 +188,22 @@ export class ProcessGroup {
       new RotatingLog(join(this.local.directory.logs, `${name}.log`), { ...processLogLimits, onError });
     // Opened at the first line, because an adopted process rotates the file itself.
     const log = { write: (line: string) => getOrCreate(this.logs, name, open).write(line) };
-    return superviseProcess({ name, command: () => this.command(name), log, clock: systemClock, logger });
+    return superviseProcess({
+      name,
+      command: () => this.command(name),
+      launch: (command, onLine) =>
+        this.sharedFor(name)?.start(name, command.env, onLine) ?? spawnProcess(command, onLine),
+      log,
+      clock: systemClock,
+      logger,
+    });
+  }
+
+  private sharedFor(name: ProcessName): SharedProcess | undefined {
+    const isSmall = this.servers.current().length === 1 && !this.local.config.options.separateProcesses;
+    if (!isSmall || !sharingProcesses.includes(name)) return undefined;
+    this.shared ??= new SharedProcess(sharedProcessCommand(this.local));
+    return this.shared;
   }
 }
 

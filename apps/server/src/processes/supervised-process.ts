@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { type Clock } from '#machinery';
-import { SupervisedProcess } from '#host';
+import { type SupervisedChild, SupervisedProcess } from '#host';
 import { type Logger } from '#telemetry';
 import { STOP_MS } from '../machine/kill-components';
 
@@ -16,6 +16,8 @@ export interface ServerProcessOptions {
   readonly name: string;
   /** Called for each start. */
   readonly command: () => ProcessCommand;
+  /** Default: `spawnProcess`. */
+  readonly launch?: (command: ProcessCommand, onLine: (line: string) => void) => SupervisedChild;
   /** Gets each line of the output, with its line end. */
   readonly log: { write(line: string): void };
   readonly clock: Clock;
@@ -24,28 +26,30 @@ export interface ServerProcessOptions {
 
 const MAX_REASON_LENGTH = 300;
 
+/** @param onLine gets each line of the output, without its line end */
+export function spawnProcess({ argv, env, hasChannel }: ProcessCommand, onLine: (line: string) => void): ChildProcess {
+  // In its own process group, so that Ctrl-C reaches only the supervisor, which stops the processes in order.
+  const child = spawn(argv[0], argv.slice(1), {
+    env,
+    cwd: '/',
+    detached: true,
+    stdio: ['ignore', 'pipe', 'pipe', ...(hasChannel ? (['ipc'] as const) : [])],
+  });
+  for (const input of [child.stdout, child.stderr]) if (input) createInterface({ input }).on('line', onLine);
+  return child;
+}
+
 /** Supervises a process of a server, and copies its output to its log. */
-export function superviseProcess({ name, command, log, clock, logger }: ServerProcessOptions): SupervisedProcess {
+export function superviseProcess(options: ServerProcessOptions): SupervisedProcess {
+  const { name, command, launch = spawnProcess, log, clock, logger } = options;
   let reason = '';
-  const start = (): ChildProcess => {
-    const { argv, env, hasChannel } = command();
-    // In its own process group, so that Ctrl-C reaches only the supervisor, which stops the processes in order.
-    const child = spawn(argv[0], argv.slice(1), {
-      env,
-      cwd: '/',
-      detached: true,
-      stdio: ['ignore', 'pipe', 'pipe', ...(hasChannel ? (['ipc'] as const) : [])],
-    });
+  const start = (): SupervisedChild => {
     reason = '';
-    for (const input of [child.stdout, child.stderr]) {
-      if (!input) continue;
-      createInterface({ input }).on('line', (line) => {
-        log.write(`${line}\n`);
-        // Logs are JSON or begin with a process ID. Other lines explain why a process cannot start.
-        if (/^[a-z]|\[FTL\]/.test(line)) reason = `: ${line.slice(0, MAX_REASON_LENGTH)}`;
-      });
-    }
-    return child;
+    return launch(command(), (line) => {
+      log.write(`${line}\n`);
+      // Logs are JSON or begin with a process ID. Other lines explain why a process cannot start.
+      if (/^[a-z]|\[FTL\]/.test(line)) reason = `: ${line.slice(0, MAX_REASON_LENGTH)}`;
+    });
   };
   return new SupervisedProcess({
     spawn: start,
