@@ -1,3 +1,4 @@
+import { systemClock } from '#machinery';
 import { FakeClock, settle } from '#testing';
 import { PassLoop } from './pass-loop';
 
@@ -32,4 +33,15 @@ it('waits for the current pass when it stops, and starts no other', async () => 
   loop.wake();
   loop.wakeIn(1000);
   expect([isStopped, passes.length, clock.pending]).toEqual([true, 1, 0]);
+});
+
+it('repeats a pass without waiting for the next time slice, but not without end', async () => {
+  let passes = 0;
+  const loop = new PassLoop({ ...systemClock, monotonic: () => 1000 * passes }, async () => {
+    if (++passes < 100) loop.wake();
+  });
+  const inFirstTurn = new Promise((resolve) => setImmediate(() => resolve(passes)));
+  loop.wake();
+  expect(await inFirstTurn).toBe(4);
+  await loop.stop();
 });

@@ -1,5 +1,11 @@
 import { type Clock, inTimeSlice, type Timer } from '#machinery';
 
+/**
+ * Passes that need only one time slice. A pod that waited between the passes of its start would have each intermediate status written,
+ * when the process is busiest.
+ */
+const passesInARow = 4;
+
 /** Runs the passes of one pod. They never overlap: any number of events during a pass cause one more. */
 export class PassLoop {
   private state: 'idle' | 'running' | 'repeating' | 'stopped' = 'idle';
@@ -36,8 +42,16 @@ export class PassLoop {
 
   private async run(): Promise<void> {
     this.state = 'running';
-    await inTimeSlice(this.clock, () => (this.isStopped ? Promise.resolve() : this.pass()));
+    await inTimeSlice(this.clock, () => this.runPasses());
     this.afterPass();
+  }
+
+  private async runPasses(): Promise<void> {
+    for (let count = 0; count < passesInARow && !this.isStopped; count++) {
+      this.state = 'running';
+      await this.pass();
+      if (this.state === 'running') return;
+    }
   }
 
   private afterPass(): void {
