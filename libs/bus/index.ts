@@ -15,4 +15,5 @@ export { withFaults } from './src/faults';
 export { type HeartbeatReceipt, heartbeatSubject, smallClusterNodes } from './src/heartbeats';
 export { type BusCredentials, type BusIdentity, inboxPrefix, requestSubjects } from './src/identity';
 export { createInProcessBus } from './src/in-process-bus';
+export { parseNatsSeed } from './src/nats-authenticator';
 export { type BusFailover, type BusTls, createNatsBus } from './src/nats-bus';

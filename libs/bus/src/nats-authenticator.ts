@@ -1,4 +1,4 @@
-import { createPrivateKey, sign } from 'node:crypto';
+import { createPrivateKey, type KeyObject, sign } from 'node:crypto';
 import { type Authenticator } from 'nats';
 import { type BusCredentials } from './identity';
 
@@ -13,13 +13,13 @@ const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
 export function authenticator(credentials: () => BusCredentials): Authenticator {
   return (nonce = '') => {
     const { token, seed } = credentials();
-    const key = createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, keyOf(seed)]), format: 'der', type: 'pkcs8' });
-    return { jwt: token, sig: sign(null, Buffer.from(nonce), key).toString('base64url') };
+    return { jwt: token, sig: sign(null, Buffer.from(nonce), parseNatsSeed(seed)).toString('base64url') };
   };
 }
 
 /** A seed has two bytes for its type, the key, and a checksum. */
-function keyOf(seed: string): Buffer {
+export function parseNatsSeed(seed: string): KeyObject {
   const bits = seed.replaceAll(/./g, (digit) => BASE32.indexOf(digit).toString(2).padStart(5, '0'));
-  return Buffer.from((bits.match(/.{8}/g) ?? []).map((byte) => Number.parseInt(byte, 2))).subarray(2, 34);
+  const key = Buffer.from((bits.match(/.{8}/g) ?? []).map((byte) => Number.parseInt(byte, 2))).subarray(2, 34);
+  return createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, key]), format: 'der', type: 'pkcs8' });
 }

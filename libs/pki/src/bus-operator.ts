@@ -1,3 +1,4 @@
+import { sign } from 'node:crypto';
 import type * as natsJwt from '@nats-io/jwt';
 
 /** Loaded on demand: a cluster in one process has no broker. */
@@ -70,7 +71,7 @@ export async function issueBusToken(accountSeed: string, request: BusTokenReques
   return encodeUser(
     request.user,
     userKey(fromPublic, request.publicKey),
-    Buffer.from(accountSeed),
+    await loadSigner(accountSeed),
     {
       // An empty list would allow everything.
       pub: publish.length === 0 ? { allow: [], deny: ['>'] } : { allow: [...publish], deny: [] },
@@ -80,6 +81,21 @@ export async function issueBusToken(accountSeed: string, request: BusTokenReques
     },
     { exp: Math.floor(request.expiresAt / 1000) },
   );
+}
+
+let lastSigner: { readonly seed: string; readonly pair: natsJwt.KeyPair } | undefined;
+
+/** The library's own key pair derives its keys in JavaScript for each use, which blocks a gateway while many nodes join. */
+async function loadSigner(seed: string): Promise<natsJwt.KeyPair> {
+  if (lastSigner?.seed === seed) return lastSigner.pair;
+  const pair = (await load()).fromSeed(Buffer.from(seed));
+  const [publicKey, privateKey] = [pair.getPublicKey(), pair.getPrivateKey()];
+  const key = (await import('#bus')).parseNatsSeed(seed);
+  pair.getPublicKey = () => publicKey;
+  pair.getPrivateKey = () => privateKey;
+  pair.sign = (data) => sign(null, data, key);
+  lastSigner = { seed, pair };
+  return pair;
 }
 
 function userKey(fromPublic: typeof natsJwt.fromPublic, publicKey: string): ReturnType<typeof fromPublic> {
