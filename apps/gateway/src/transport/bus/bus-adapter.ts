@@ -67,7 +67,7 @@ class BusRequests {
         request.audit = audit;
       }
       if (request.query.has('watch') && request.user.groups.includes('system:nodes'))
-        this.replays.take(performance.now());
+        this.replays.take(request.user.name, performance.now());
       const result = await api.handle(request);
       const reply =
         result.type === 'watch'

@@ -1,8 +1,9 @@
 import { type ConfigMap, resources } from '#api';
-import { type EventMessage, eventSubject } from '#bus';
+import { apiSubject, type EventMessage, eventSubject } from '#bus';
 import { type ObjectClient, createBusClient } from '#client';
 import { createInformerFactory } from '#controller';
 import { systemClock } from '#machinery';
+import { groupsOf } from '#process';
 import { silentLogger } from '#telemetry';
 import { type Harness, startHarness } from '../../testing/harness';
 import { ReplayBudget } from './replay';
@@ -16,7 +17,9 @@ describe('replays on the bus', () => {
     replay(`/api/v1/configmaps?watch=true&resourceVersion=${revision}`);
 
   beforeAll(async () => {
-    harness = await startHarness();
+    harness = await startHarness(undefined, {
+      groupsOf: (user) => (user === 'admin' ? ['system:masters'] : groupsOf(user)),
+    });
     const { bus } = harness;
     client = createBusClient({
       bus,
@@ -102,6 +105,29 @@ describe('replays on the bus', () => {
     await expect(replay(path)).rejects.toMatchObject({ code });
   });
 
+  it('are refused to a node that requests too many, and still served to the others', async () => {
+    const { metadata } = await client.list(resources.services);
+    const call = {
+      method: 'GET',
+      path: `/api/v1/services?watch=true&resourceVersion=${metadata.resourceVersion}`,
+      userAgent: 'test/1',
+    };
+    const countServed = async (user: string, requests: number): Promise<number> => {
+      const send = () => harness.bus.request(apiSubject(user), call, { deadlineMs: 60_000 });
+      const replies = (await Promise.all(Array.from({ length: requests }, send))) as { status: number }[];
+      expect(replies.filter(({ status }) => status !== 200 && status !== 429)).toEqual([]);
+      return replies.filter(({ status }) => status === 200).length;
+    };
+    const now = jest.spyOn(performance, 'now').mockReturnValue(performance.now());
+    try {
+      expect(await countServed('system:node:faulty', 600)).toBe(20);
+      expect(await countServed('system:node:healthy', 7)).toBe(7);
+      expect(await countServed('admin', 30)).toBe(30);
+    } finally {
+      now.mockRestore();
+    }
+  });
+
   it('require the permission to watch', async () => {
     const stranger = createBusClient({
       bus: harness.bus,
@@ -118,7 +144,7 @@ describe('replays on the bus', () => {
 it('refuses the replays of nodes beyond 500 a second', () => {
   const budget = new ReplayBudget();
   for (const start of [5_000, 6_000]) {
-    for (let count = 0; count < 500; count++) budget.take(start + count);
-    expect(() => budget.take(start + 999)).toThrow('too many nodes');
+    for (let count = 0; count < 500; count++) budget.take(`node-${count % 25}`, start + count);
+    expect(() => budget.take('another', start + 999)).toThrow('too many nodes');
   }
 });

@@ -9,18 +9,28 @@ const maximumEvents = 1000;
 const maximumBytes = 512 << 10;
 
 const nodeReplaysPerSecond = 500;
+/** Enough for all informers of a node. */
+const replaysPerNodeAndSecond = 20;
 
 /** Limits the replays of all nodes together, so that other requests are served when thousands of nodes reconnect. */
 export class ReplayBudget {
   private second = 0;
   private used = 0;
+  private readonly usedByNode = new Map<string, number>();
 
-  /** @throws TooManyRequests, after which informers back off */
-  take(nowMs: number): void {
+  /** @throws TooManyRequests, after which informers back off. Refusals do not count, so one node cannot starve the others. */
+  take(node: string, nowMs: number): void {
     const second = Math.floor(nowMs / 1000);
-    this.used = second === this.second ? this.used + 1 : 1;
-    this.second = second;
-    if (this.used > nodeReplaysPerSecond) throw tooManyRequests('too many nodes are catching up, try again later', 1);
+    if (second !== this.second) {
+      this.second = second;
+      this.used = 0;
+      this.usedByNode.clear();
+    }
+    const own = this.usedByNode.get(node) ?? 0;
+    if (own >= replaysPerNodeAndSecond) throw tooManyRequests(`${node} requests too many replays, try again later`, 1);
+    if (this.used >= nodeReplaysPerSecond) throw tooManyRequests('too many nodes are catching up, try again later', 1);
+    this.used++;
+    this.usedByNode.set(node, own + 1);
   }
 }
 
