@@ -232,14 +232,15 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
   }
 
   private async findLostPods(): Promise<void> {
-    const { clock, logger } = this.dependencies;
+    const { clock, random, logger } = this.dependencies;
     const peers = (): Map<string, number> => {
       const used = [...(this.rules?.services ?? []), ...(this.gatewayRules?.services ?? [])];
       return new Map(used.flatMap((key) => this.slices.lister.byIndex(bySlice, key)).flatMap(podPorts));
     };
     const onChange = (): void => this.schedule(collectMs);
     const { UnreachablePeers } = await import('#host-network');
-    this.unreachable = new UnreachablePeers({ revision: () => this.slices.revision(), peers, onChange, clock, logger });
+    const revision = (): number => this.slices.revision();
+    this.unreachable = new UnreachablePeers({ revision, peers, onChange, clock, random, logger });
   }
 
   private watch<T extends KubernetesObject>(informer: Informer<T>, onChange: (object: DeepReadonly<T>) => void): void {

@@ -9,6 +9,7 @@ export interface UnreachablePeersOptions {
   readonly peers: () => ReadonlyMap<string, number>;
   readonly onChange: () => void;
   readonly clock: Clock;
+  readonly random: () => number;
   readonly logger: Logger;
   readonly connect?: typeof tryConnect;
 }
@@ -17,6 +18,8 @@ const PERIOD_MS = 5_000;
 /** Long enough for one retransmission of the SYN. */
 const CONNECT_MS = 1_500;
 const CONCURRENT_CONNECTIONS = 128;
+/** A period checks this many reachable peers, and as many unreachable ones. Otherwise traffic would grow with the square of the nodes. */
+const PEERS_PER_PERIOD = 128;
 /** When the API is back, controllers need this long at most to remove the endpoints of lost machines. */
 const HANDOVER_MS = 60_000;
 
@@ -27,6 +30,8 @@ const HANDOVER_MS = 60_000;
 export class UnreachablePeers {
   addresses: ReadonlySet<string> = new Set();
   private revision = 0;
+  /** The order of the checks: a random number below 1 at first, so that machines begin with different peers; then the time of the last check. */
+  private turns = new Map<string, number>();
   private stalledAt = -Infinity;
   private timer: Timer;
   private isStopped = false;
@@ -52,17 +57,24 @@ export class UnreachablePeers {
   }
 
   private async check(): Promise<void> {
-    const { revision, peers, onChange, clock, logger, connect = tryConnect } = this.options;
+    const { revision, peers, onChange, clock, random, logger, connect = tryConnect } = this.options;
     const isStalled = revision() === this.revision;
     this.revision = revision();
     if (isStalled) this.stalledAt = clock.monotonic();
     else if (this.addresses.size === 0) return;
-    const checked = clock.monotonic() - this.stalledAt < HANDOVER_MS ? [...peers()] : [];
+    const all = clock.monotonic() - this.stalledAt < HANDOVER_MS ? [...peers()] : [];
+    this.turns = new Map(all.map(([host]) => [host, this.turns.get(host) ?? random()]));
+    all.sort(([one], [other]) => this.turns.get(one)! - this.turns.get(other)!);
+    const avoided = all.filter(([host]) => this.addresses.has(host));
+    const used = all.filter(([host]) => !this.addresses.has(host));
+    const checked = [avoided, used].flatMap((group) => group.slice(0, PEERS_PER_PERIOD));
+    for (const [host] of checked) this.turns.set(host, clock.monotonic());
     const connections = new Semaphore(CONCURRENT_CONNECTIONS);
     const results = await Promise.all(
       checked.map(([host, port]) => connections.run(async () => this.isStopped || connect(host, port, CONNECT_MS))),
     );
-    const addresses = checked.flatMap(([host], index) => (results[index] === 'silent' ? host : [])).sort();
+    const silent = checked.filter((_, index) => results[index] === 'silent');
+    const addresses = [...silent, ...avoided.slice(PEERS_PER_PERIOD)].map(([host]) => host).sort();
     if (this.isStopped || jsonEquals(addresses, [...this.addresses])) return;
     logger.warn({ addresses }, 'the addresses that are avoided during an outage of the control plane have changed');
     this.addresses = new Set(addresses);

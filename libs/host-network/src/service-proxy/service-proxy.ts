@@ -193,6 +193,7 @@ class NodeServiceProxy implements ServiceProxy {
         peers,
         onChange,
         clock,
+        random,
         logger,
       });
     }
