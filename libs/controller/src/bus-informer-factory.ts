@@ -8,7 +8,7 @@ import { StreamMonitor } from './stream-monitor';
 
 interface ObjectDump {
   readonly resourceVersion: string;
-  /** Absent if the informer keeps only some fields. */
+  /** Absent if the informer keeps only some fields, unless they are a view of the gateway. */
   readonly digest?: string;
 }
 
@@ -80,7 +80,7 @@ function createFactory(
 function dumpOf(informer: BusInformer<KubernetesObject>): InformerDump {
   const objects = informer.lister.list().map((object) => {
     const { resourceVersion } = object.metadata;
-    const digest = informer.isPartial ? {} : { digest: objectDigest(object) };
+    const digest = informer.isPartial && informer.view === undefined ? {} : { digest: objectDigest(object) };
     return [keyOf(object), { resourceVersion, ...digest }] as const;
   });
   return { revision: informer.revision(), view: informer.view, objects: Object.fromEntries(objects) };

@@ -1,6 +1,6 @@
-import { type Resource, resources } from '#api';
+import { type Resource, resources, toPeerNode } from '#api';
 import { type ObjectClient } from '#client';
-import { type InformerDump } from '#controller';
+import { type InformerDump, objectDigest } from '#controller';
 import { type KubernetesObject } from '#machinery';
 import { apiDigests } from '../../tools/api-digests';
 import { eventually } from '../../tools/eventually';
@@ -36,9 +36,8 @@ export async function informersAgree(cluster: ClusterWithInformers, api: ObjectC
         return found === undefined ? [] : [{ name: names[index], ...found }];
       });
       for (const { name, objects, view } of held) {
-        // A trimmed Node keeps its resourceVersion until a field of the view changes, so compare only the names.
         if (view !== undefined) {
-          expect(Object.keys(objects).sort()).toEqual(Object.keys(truth).sort());
+          expect({ name, view, objects }).toEqual({ name, view, objects: await peerDigests(api, objects) });
           continue;
         }
         const hasDigests = !isSecret && Object.values(objects).every(({ digest }) => digest !== undefined);
@@ -49,6 +48,24 @@ export async function informersAgree(cluster: ClusterWithInformers, api: ObjectC
     }, 30_000);
   }
   return compared;
+}
+
+/** A trimmed Node keeps its resourceVersion until a field of the view changes, so the digests use the versions that are held. */
+async function peerDigests(api: ObjectClient, held: InformerDump['objects']): Promise<InformerDump['objects']> {
+  const { items } = await api.list(resources.nodes);
+  return Object.fromEntries(
+    items.map((node) => {
+      const name = node.metadata?.name ?? '';
+      const resourceVersion = held[name]?.resourceVersion ?? '';
+      const peer = toPeerNode({
+        ...node,
+        apiVersion: 'v1',
+        kind: 'Node',
+        metadata: { ...node.metadata, resourceVersion },
+      });
+      return [name, { resourceVersion, digest: objectDigest(peer) }];
+    }),
+  );
 }
 
 function versions(objects: Readonly<Record<string, { readonly resourceVersion: string }>>): Record<string, string> {

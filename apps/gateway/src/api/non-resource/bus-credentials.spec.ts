@@ -7,7 +7,10 @@ import { logSubject } from '#bus/log-batches';
 import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
 import { createBusKey, ensureBusOperator } from '#pki';
 import { busCredentialsPath } from '../../auth/authz/union-authorizer';
+import { type ApiRequest } from '../../core/request/api-request';
+import { jsonResult } from '../../core/request/api-result';
 import { type TestResponse, type Harness, startHarness } from '../../testing/harness';
+import { type BusCredentialsOptions, busCredentialsRoute } from './bus-credentials';
 
 const day = 24 * 3600_000;
 
@@ -171,4 +174,16 @@ describe('credentials for the bus', () => {
   it('require POST', async () => {
     expect((await ask('system:kube-scheduler', undefined, 'GET')).status).toBe(405);
   });
+});
+
+it.each([
+  ['system:node:one', 3, 150],
+  ['system:node:one', 1000, 50_000],
+  ['system:node:one', 5000, 60_000],
+  ['nestor:scheduler', 5000, undefined],
+])('gives %s among %d nodes a pollMs of %s for the list of servers', async (name, size, pollMs) => {
+  const options = { cluster: {}, actsAs: () => [], table: { require: () => ({ cache: { size } }) } };
+  const request = { method: 'GET', path: busCredentialsPath, user: { name, groups: ['system:nodes'] } };
+  const route = busCredentialsRoute(options as unknown as BusCredentialsOptions);
+  expect(await route(request as unknown as ApiRequest)).toEqual(jsonResult(200, { pollMs }));
 });
