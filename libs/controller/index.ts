@@ -1,6 +1,7 @@
 /** The controller framework: informers, work queues, reconcilers, leader election. See README.md for the pattern. */
 export { type ActionRecorder } from './src/action-recorder';
 export { alwaysLeader } from './src/always-leader';
+export { withoutManagedFields } from './src/bus-informer';
 export { type BusInformerFactory, type InformerDump, createInformerFactory } from './src/bus-informer-factory';
 export { createActionRecorder } from './src/client-action-recorder';
 export { createEventRecorder } from './src/client-event-recorder';

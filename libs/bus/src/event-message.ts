@@ -17,8 +17,11 @@ export interface EventMessage {
   readonly events: readonly ObjectEvent[];
   /** Set in the response to a replay that is incomplete: the next page starts at `rev`. */
   readonly more?: boolean;
-  /** Set on `idleSubject` if Nodes have reported an unchanged status. The interval then does not hold for the stream of complete Nodes. */
-  readonly hasNodeReports?: boolean;
+  /**
+   * "Node reports": set on `idleSubject` if Nodes have reported an unchanged status. The interval then does not hold for the stream of
+   * complete Nodes. The name is short, because this message is most of what an idle worker receives.
+   */
+  readonly nr?: 1;
 }
 
 /** Whether a payload is a valid event message. Treat anything else as a lost message. */

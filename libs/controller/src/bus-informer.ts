@@ -119,7 +119,7 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
   }
 
   receiveIdle(interval: EventMessage): void {
-    if (this.subject === leasesSubject || (this.subject === nodesSubject && interval.hasNodeReports)) return;
+    if (this.subject === leasesSubject || (this.subject === nodesSubject && interval.nr)) return;
     this.receive(interval);
   }
 
@@ -163,7 +163,10 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
     const { signal } = this.stopping;
     // A lost connection, and a gap in a shared stream, hit many workers at once.
     const jitterMs = this.isSynced && (this.hasGap || this.fieldSelector === '') ? this.monitor.jitterMs : 0;
+    const { revision } = this.stream;
     await (jitterMs === 0 ? Promise.resolve() : delay(clock, jitterMs * random(), signal).catch(() => undefined));
+    // If the stream has continued meanwhile, no event was lost.
+    if (jitterMs > 0 && this.stream.revision > revision) this.hasGap = false;
     for (let failures = 0; !signal.aborted;) {
       if (this.hasGap) {
         this.hasGap = false;
@@ -272,7 +275,7 @@ function subjectOf({ group, plural }: Resource<KubernetesObject>, fieldSelector:
   return node === undefined ? subject : nodeSubject(plural, node);
 }
 
-function withoutManagedFields<T extends KubernetesObject>(object: DeepReadonly<T>): DeepReadonly<T> {
+export function withoutManagedFields<T extends KubernetesObject>(object: DeepReadonly<T>): DeepReadonly<T> {
   if (object.metadata?.managedFields === undefined) return object;
   const { managedFields: _dropped, ...metadata } = object.metadata;
   return { ...object, metadata };

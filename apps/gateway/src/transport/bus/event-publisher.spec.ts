@@ -66,13 +66,14 @@ describe('heartbeats', () => {
       });
     try {
       const created = await writeAndBeat('POST', leases, { metadata: { name: 'a' }, spec: { holderIdentity: 'one' } });
+      const { prev } = heard.get(eventSubject('', 'pods'))!;
       const renewed = await hold('one', created);
       expect([...heard.keys()]).toEqual([idleSubject, eventSubject('coordination.k8s.io', 'leases')]);
       expect(heard.get(idleSubject)).toEqual({ prev: created, rev: renewed, events: [] });
       const acquired = await hold('two', renewed);
-      expect(heard.get(eventSubject('', 'pods'))).toEqual({ prev: created, rev: acquired, events: [] });
+      expect(heard.get(eventSubject('', 'pods'))).toEqual({ prev, rev: acquired, events: [] });
       const changed = await writeAndBeat('POST', path, { metadata: { name: 'a' }, value: 1 });
-      expect(heard.get(eventSubject('', 'pods'))).toEqual({ prev: acquired, rev: changed, events: [] });
+      expect(heard.get(eventSubject('', 'pods'))).toEqual({ prev, rev: changed, events: [] });
       expect(heard.has(idleSubject)).toBe(false);
     } finally {
       // The stop waits for timers.

@@ -17,7 +17,7 @@ import {
   nodeSubject,
   smallClusterNodes,
 } from '#bus';
-import { type LeaderElector, LoopSupervisor } from '#controller';
+import { type LeaderElector, LoopSupervisor, withoutManagedFields } from '#controller';
 import { appendTo, type Clock, delay, getOrCreate, untilNextPeriod } from '#machinery';
 import { CacheFeed } from '../../core/cache/cache-feed';
 import { type CacheEvent } from '../../core/cache/resource-cache';
@@ -33,8 +33,16 @@ const everyEvent = 'nestor.event.>';
 const leaseSubject = eventSubject(resources.leases.group, resources.leases.plural);
 const nodesSubject = eventSubject('', 'nodes');
 const peersSubject = `${nodesSubject}.${peerView}`;
-/** In a large cluster, the streams of single nodes get one in so many heartbeats. Informers allow five seconds of silence. */
-const nodeBeatRatio = 3;
+/** The streams that every worker follows. */
+const workerSubjects = new Set(
+  [resources.services, resources.endpointSlices, resources.serviceCIDRs, resources.networkPolicies]
+    .map(({ group, plural }) => eventSubject(group, plural))
+    .concat(peersSubject),
+);
+/** In a large cluster, the streams of workers get one in so many heartbeats. Informers allow five seconds of silence. */
+const workerBeatRatio = 3;
+/** How many nodes get a heartbeat on their own streams at a time. That is 3 ms for each node, and workers allow 6 ms of silence. */
+const nodesPerBeat = 334;
 /** Larger intervals are announced without their events. Informers then request a replay, which comes in parts. */
 const maximumBytes = 512 << 10;
 
@@ -47,6 +55,7 @@ interface SizedEvent {
 /** An event stream: of a resource, or of the part that concerns one node. */
 interface Stream {
   readonly subject: string;
+  /** The stream has had no event since this revision. Heartbeats all start here, so losing one of them leaves no gap. */
   prev: number;
 }
 
@@ -63,10 +72,11 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   /** For pods and for Nodes: the streams by node name. */
   private readonly nodeStreams = new Map<ServedResource, Map<string, Stream>>();
   private beats = 0;
+  /** The nodes that still await their heartbeat in this round, and the revision at which the round began. */
+  private round = { nodes: [] as string[], revision: 0 };
   /** While on standby: the end of the last interval received, by subject. */
   private readonly heard = new Map<string, number>();
   private listening: BusSubscription | undefined;
-  private empty: EventMessage = { prev: 0, rev: 0, events: [] };
   /** Revision of the last heartbeat on every stream. Undefined if the next heartbeat must go to every stream. */
   private lastFullBeat: number | undefined;
   private isStopped = false;
@@ -140,6 +150,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
     // Streams opened later start at the current revision.
     this.heard.clear();
     this.lastFullBeat = undefined;
+    this.round.nodes = [];
   }
 
   /** Node agents read the views only to apply NetworkPolicies. */
@@ -224,32 +235,41 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   private beat(): void {
     const { revision, idleSince } = this.feed;
     if (this.lastFullBeat !== undefined && idleSince <= this.lastFullBeat) return this.beatIdle(this.lastFullBeat);
-    for (const { stream } of this.streams) this.send(stream, []);
-    const isLarge = this.table.require(resources.nodes).cache.size > smallClusterNodes;
-    if (isLarge && this.beats++ % nodeBeatRatio !== 0) return;
-    this.lastFullBeat = revision;
-    this.followNodes();
-    for (const byNode of this.nodeStreams.values()) for (const stream of byNode.values()) this.send(stream, []);
+    const { size } = this.table.require(resources.nodes).cache;
+    const ratio = size > smallClusterNodes ? workerBeatRatio : 1;
+    if (this.round.nodes.length === 0) {
+      this.round = { nodes: this.followNodes(), revision };
+      this.beats = 0;
+    }
+    for (const { stream } of this.streams) if (!workerSubjects.has(stream.subject)) this.send(stream, []);
+    // One after the other, so that the broker sends them to a worker in one packet.
+    if (this.beats++ % ratio === 0)
+      for (const { stream } of this.streams) if (workerSubjects.has(stream.subject)) this.send(stream, []);
+    const count = ratio === 1 ? Infinity : Math.min(nodesPerBeat, Math.ceil(size / ratio));
+    for (const node of this.round.nodes.splice(0, count))
+      for (const resource of this.nodeStreams.keys()) this.send(this.nodeStream(resource, node), []);
+    if (this.round.nodes.length === 0) this.lastFullBeat = this.round.revision;
   }
 
   private beatIdle(since: number): void {
     const active = this.streams.filter(
       ({ stream: { subject, prev } }) => subject === leaseSubject || (subject === nodesSubject && prev > since),
     );
-    const interval = this.emptyInterval(since, this.feed.revision);
+    const interval: EventMessage = { prev: since, rev: this.feed.revision, events: [] };
     const hasNodeReports = active.some(({ stream }) => stream.subject === nodesSubject);
-    this.bus.publish(idleSubject, hasNodeReports ? { ...interval, hasNodeReports } : interval);
+    this.bus.publish(idleSubject, hasNodeReports ? { ...interval, nr: 1 } : interval);
     for (const { stream } of active) this.send(stream, []);
   }
 
-  /** Keeps the streams of each node, even if nothing happens on them. */
-  private followNodes(): void {
+  /** Keeps the streams of each node, even if nothing happens on them. @returns the names of the nodes */
+  private followNodes(): string[] {
     const nodes = this.table.require(resources.nodes);
+    const names = nodes.cache.range(nodes.cache.prefix).map(({ object }) => object.metadata?.name ?? '');
     for (const [resource, byNode] of this.nodeStreams) {
-      for (const { object } of nodes.cache.range(nodes.cache.prefix))
-        this.nodeStream(resource, object.metadata?.name ?? '');
+      for (const name of names) this.nodeStream(resource, name);
       for (const name of byNode.keys()) if (nodes.cache.get(nodes.key('', name)) === undefined) byNode.delete(name);
     }
+    return names;
   }
 
   private nodeStream(resource: ServedResource, node: string, prev?: number): Stream {
@@ -264,18 +284,17 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
     const rev = this.feed.revision;
     const isLarge = sized === undefined || sized.reduce((sum, { bytes }) => sum + bytes, 0) > maximumBytes;
     // An empty interval with `prev` equal to `rev` tells readers that they missed the events before it.
-    const message: EventMessage =
-      isLarge || sized.length === 0
-        ? this.emptyInterval(isLarge ? rev : stream.prev, rev)
-        : { prev: stream.prev, rev, events: sized.map(({ event }) => event) };
-    stream.prev = rev;
+    const message: EventMessage = isLarge
+      ? { prev: rev, rev, events: [] }
+      : { prev: stream.prev, rev, events: sized.map(({ event }) => this.trim(event)) };
+    if (isLarge || sized.length > 0) stream.prev = rev;
     this.bus.publish(stream.subject, message);
   }
 
-  /** Idle streams share one message object. Nearly all streams are idle at any time. */
-  private emptyInterval(prev: number, rev: number): EventMessage {
-    if (this.empty.prev !== prev || this.empty.rev !== rev) this.empty = { prev, rev, events: [] };
-    return this.empty;
+  /** Informers in other processes would decode `managedFields` only to drop them. A bus within one process shares whole objects. */
+  private trim(event: ObjectEvent): ObjectEvent {
+    const isInProcess = this.bus.hasSubscribers !== undefined;
+    return isInProcess ? event : { ...event, object: withoutManagedFields(event.object) };
   }
 
   /** Publishes events on the streams of the nodes that they concern. */

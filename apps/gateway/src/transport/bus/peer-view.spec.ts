@@ -19,10 +19,11 @@ describe.each([3, 120])('a worker among %d nodes', (size) => {
     const status = { conditions: [{ type: 'Ready', status: 'True' }], images: [{ names: ['large'] }] };
     for (let index = 0; index < size; index++) await client.create(nodes, { metadata: { name: `n${index}` }, status });
     const received: Message[] = [];
+    const link = { isDown: false };
     const gaps: (() => void)[] = [];
     const subscribe: Bus['subscribe'] = (subject, handle, options) => {
       if (options?.onGap) gaps.push(options.onGap);
-      return set.bus.subscribe(subject, (message) => void (received.push(message) && handle(message)));
+      return set.bus.subscribe(subject, (message) => void (!link.isDown && received.push(message) && handle(message)));
     };
     const replays = jest.fn(client.raw);
     const informers = createInformerFactory({
@@ -37,10 +38,10 @@ describe.each([3, 120])('a worker among %d nodes', (size) => {
     // The last writes of a gateway's start.
     while ((await client.list(resources.flowSchemas)).items.some((one) => !one.status?.conditions?.length))
       await clock.advance(100);
-    await clock.advance(4_000);
+    await clock.advance(7_000);
     received.length = 0;
     replays.mockClear();
-    return { clock, set, client, informers, own, received, gaps, replays };
+    return { clock, set, client, informers, own, received, gaps, link, replays };
   }
 
   async function patch(name: string, body: object): Promise<number> {
@@ -65,7 +66,7 @@ describe.each([3, 120])('a worker among %d nodes', (size) => {
       for (let index = 1; index < size; index++) await report(`n${index}`, second);
       await world.clock.advance(1_000);
     }
-    const beat = { subject: idleSubject, payload: { events: [], hasNodeReports: true } };
+    const beat = { subject: idleSubject, payload: { events: [], nr: 1 } };
     expect(world.received).toMatchObject([beat, beat]);
     expect(world.replays).not.toHaveBeenCalled();
   });
@@ -87,6 +88,40 @@ describe.each([3, 120])('a worker among %d nodes', (size) => {
     }
     await own.waitFor(await patch('n0', { metadata: { labels: { team: 'shop' } } }));
     expect(own.lister.list()).toEqual([await client.get(nodes, { namespace: '', name: 'n0' })]);
+  });
+
+  async function keepBusy(seconds: number): Promise<void> {
+    for (let second = 0; second < seconds; second++) {
+      await patch('n1', { metadata: { labels: { time: String(world.clock.monotonic()) } } });
+      await world.clock.advance(1_000);
+    }
+  }
+
+  it('gets a third of the heartbeats if a busy cluster is large, and needs no replay when it is idle again', async () => {
+    await keepBusy(6);
+    const streams = 2;
+    expect(world.received).toHaveLength(streams * (size > 100 ? 2 : 6));
+    await world.clock.advance(10_000);
+    expect(world.received.at(-1)?.subject).toBe(idleSubject);
+    expect(world.replays).not.toHaveBeenCalled();
+  });
+
+  it('requests a replay after a lost event, but not after a lost heartbeat', async () => {
+    world.link.isDown = true;
+    const revision = await patch('n0', { metadata: { labels: { team: 'shop' } } });
+    await keepBusy(1);
+    world.link.isDown = false;
+    await keepBusy(4);
+    await world.own.waitFor(revision);
+    expect(world.own.lister.get('', 'n0')?.metadata.labels).toEqual({ team: 'shop' });
+    expect(world.replays.mock.calls).toMatchObject([[{ path: expect.stringContaining('n0') }]]);
+  });
+
+  it('drops a delayed replay when its stream continues without a gap', async () => {
+    for (const gap of world.gaps) gap();
+    await world.own.waitFor(await patch('n0', { spec: { podCIDR: '10.0.0.0/24' } }));
+    await world.clock.advance(2 * size);
+    expect(world.replays).toHaveBeenCalledTimes(size > 100 ? 0 : 2);
   });
 
   it('delays its replays after a lost connection only in a large cluster', async () => {
