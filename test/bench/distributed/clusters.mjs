@@ -2,7 +2,7 @@
 // by NATS with mutual TLS. Both have their store on disk and simulated pods.
 import { execFileSync, fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -31,10 +31,13 @@ class Processes {
   directory = mkdtempSync(join(tmpdir(), 'nestor-bench-'));
   children = new Map();
 
-  /** Starts a process whose output goes to `<name>.log`. */
-  run(name, [program, ...args], env = {}) {
+  /** Starts a process whose output goes to `<name>.log`. @param channels more entries of `stdio` */
+  run(name, [program, ...args], env = {}, channels = []) {
     const log = openSync(join(this.directory, `${name}.log`), 'a');
-    const child = spawn(program, args, { env: { PATH: process.env.PATH, ...env }, stdio: ['ignore', log, log] });
+    const child = spawn(program, args, {
+      env: { PATH: process.env.PATH, ...env },
+      stdio: ['ignore', log, log, ...channels],
+    });
     this.children.set(name, child);
     return child;
   }
@@ -77,26 +80,61 @@ export async function startOneProcess() {
  * @param spareNodes names of more nodes, which only get certificates; the caller starts them with `agentSettings(name)`
  * @param usesEtcd whether real etcd replaces the store
  * @param settings environment variables for all components
+ * @param gateways how many gateways to start
+ * @param brokers how many NATS servers to start, in a mesh. Replicas listen on 127.0.0.1, 127.0.0.2 and so on.
+ * @param pingSeconds replaces the `ping_interval` of a mesh
  */
-export async function startProcesses({ nodes = NODES, spareNodes = [], usesEtcd = false, settings = {} } = {}) {
+export async function startProcesses({
+  nodes = NODES,
+  spareNodes = [],
+  usesEtcd = false,
+  settings = {},
+  gateways = 1,
+  brokers = 1,
+  pingSeconds,
+} = {}) {
   const cluster = new Processes();
   try {
     const names = Array.from({ length: nodes }, (_, i) => `node-${i}`);
-    const ports = await freePorts(8 + elected.length + nodes);
-    return await startOn(cluster, ports, { nodes: names, spareNodes, usesEtcd, settings });
+    const ports = await freePorts(8 + gateways + elected.length + nodes);
+    return await startOn(cluster, ports, {
+      nodes: names,
+      spareNodes,
+      usesEtcd,
+      settings,
+      gateways,
+      brokers,
+      pingSeconds,
+    });
   } catch (error) {
     await cluster.stop();
     throw error;
   }
 }
 
-async function startOn(cluster, ports, { nodes, spareNodes, usesEtcd, settings }) {
-  const [nats, natsMonitor, store, storePeer, gateway, ...healthPorts] = ports;
+function listReplicas(name, count) {
+  return Array.from({ length: count }, (_, i) => ({
+    name: count === 1 ? name : `${name}-${i}`,
+    host: `127.0.0.${i + 1}`,
+  }));
+}
+
+const joinHosts = (replicas) => replicas.map(({ host }) => host).join(',');
+
+async function startOn(cluster, ports, { nodes, spareNodes, usesEtcd, settings, pingSeconds, ...counts }) {
+  const [nats, natsRoutes, natsMonitor, store, storePeer, gateway, ...healthPorts] = ports;
   const { directory, children } = cluster;
   const server = `https://127.0.0.1:${gateway}`;
+  const brokers = listReplicas('nats', counts.brokers);
+  const gateways = listReplicas('gateway', counts.gateways).map((one) => ({
+    ...one,
+    url: `https://${one.host}:${gateway}`,
+  }));
+  const apiServers = gateways.map(({ url }) => url).join(',');
   const allNodes = [...nodes, ...spareNodes];
   const pki = join(directory, 'pki');
-  const init = ['pki', 'init', '--directory', pki, '--gateway-host', '127.0.0.1', '--node', allNodes.join(',')];
+  const init = ['pki', 'init', '--directory', pki, '--gateway-host', joinHosts(gateways), '--node', allNodes.join(',')];
+  if (brokers.length > 1) init.push('--nats-route', joinHosts(brokers));
   execFileSync(join(root, 'bin/nestor'), [...init, '--server', server, '--nats-port', String(nats)], { stdio: 'pipe' });
   const file = (folder, name) => join(pki, folder, name);
   const tls = (folder, base = 'tls') => ({
@@ -116,8 +154,14 @@ async function startOn(cluster, ports, { nodes, spareNodes, usesEtcd, settings }
     cluster.run(name, command, { HEALTH_ADDRESS: health, ...settings, ...env });
     ready.push([name, `http://${health}/readyz`]);
   };
-  appendFileSync(file('nats', 'nats.conf'), `http: "127.0.0.1:${natsMonitor}"\n`);
-  cluster.run('nats', ['nats-server', '-c', file('nats', 'nats.conf')]);
+  const natsConfig = readFileSync(file('nats', 'nats.conf'), 'utf8')
+    .replaceAll(':6222"', `:${natsRoutes}"`)
+    .replace(/ping_interval: .*/, (line) => (pingSeconds ? `ping_interval: "${pingSeconds}s"` : line));
+  for (const { name, host } of brokers) {
+    const path = join(directory, `${name}.conf`);
+    writeFileSync(path, `${natsConfig.replaceAll('0.0.0.0', host)}http: "${host}:${natsMonitor}"\n`);
+    cluster.run(name, ['nats-server', '-c', path]);
+  }
   const storeDir = join(directory, 'store');
   if (usesEtcd) {
     cluster.run('etcd', ['etcd', '--logger=zap'], {
@@ -133,30 +177,31 @@ async function startOn(cluster, ports, { nodes, spareNodes, usesEtcd, settings }
   } else {
     app('store', { STORE_DATA_DIR: storeDir, LISTEN_ADDRESS: `127.0.0.1:${store}`, ...serving('store') });
   }
-  app('gateway', {
+  const gatewaySettings = {
     ...tls('gateway', 'client'),
     ...serving('gateway'),
-    NATS_URL: `tls://127.0.0.1:${nats}`,
+    NATS_URL: brokers.map(({ host }) => `tls://${host}:${nats}`).join(','),
     NATS_ACCOUNT_SEED_FILE: file('gateway', 'bus-account.seed'),
     STORE_ENDPOINTS: `https://127.0.0.1:${store}`,
-    LISTEN_ADDRESS: `127.0.0.1:${gateway}`,
     ADVERTISE_ADDRESS: '127.0.0.1',
     SERVICE_ACCOUNT_KEY_FILE: file('gateway', 'service-account.key'),
     KUBELET_CLIENT_CERT_FILE: file('gateway', 'kubelet-client.crt'),
     KUBELET_CLIENT_KEY_FILE: file('gateway', 'kubelet-client.key'),
-  });
+  };
+  for (const { name, host } of gateways)
+    app(name, { ...gatewaySettings, LISTEN_ADDRESS: `${host}:${gateway}` }, 'gateway');
   for (const { name, keys = {} } of elected) {
     const keyFiles = Object.entries(keys).map(([setting, key]) => [setting, file(name, key)]);
-    app(name, { API_SERVERS: server, ...tls(name), ...Object.fromEntries(keyFiles) });
+    app(name, { API_SERVERS: apiServers, ...tls(name), ...Object.fromEntries(keyFiles) });
   }
-  app('dns', { API_SERVERS: server, ...tls('dns'), LISTEN_ADDRESS: '127.0.0.1:0' });
+  app('dns', { API_SERVERS: apiServers, ...tls('dns'), LISTEN_ADDRESS: '127.0.0.1:0' });
   const agentSettings = (node) => {
     const dataDir = join(directory, `data-${node}`);
     mkdirSync(dataDir);
     return {
       ...settings,
       ...tls(`node-${node}`),
-      API_SERVERS: server,
+      API_SERVERS: apiServers,
       NODE_NAME: node,
       NODE_IP: '127.0.0.1',
       RUNTIME: 'fake',
@@ -182,6 +227,8 @@ async function startOn(cluster, ports, { nodes, spareNodes, usesEtcd, settings }
     kubeconfig: readFileSync(file('admin', 'kubeconfig'), 'utf8'),
     informers,
     agentSettings,
+    gateways,
+    brokers: brokers.map(({ name, host }) => ({ name, natsMonitor: `http://${host}:${natsMonitor}` })),
     natsMonitor: `http://127.0.0.1:${natsMonitor}`,
   });
 }

@@ -26,3 +26,14 @@ export function printWarnings({ directory, children }) {
 export function copyLogs({ directory, children }, target) {
   for (const name of children.keys()) cpSync(join(directory, `${name}.log`), join(target, `${name}.log`));
 }
+
+/** The name of the process that acquired a Lease last. The Lease itself has only a random identity. */
+export function findLastLeader({ directory }, candidates, lease) {
+  const terms = candidates.flatMap(({ name }) =>
+    readFileSync(join(directory, `${name}.log`), 'utf8')
+      .split('\n')
+      .filter((line) => line.includes('"became leader"') && line.includes(`"${lease}"`))
+      .map((line) => ({ name, time: new Date(JSON.parse(line).time) })),
+  );
+  return terms.sort((a, b) => b.time - a.time)[0].name;
+}
