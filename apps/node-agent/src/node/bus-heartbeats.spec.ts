@@ -1,6 +1,12 @@
 import { resources } from '#api';
 import { heartbeatSubject } from '#bus';
+import { type ObjectClient } from '#client';
+import { conflict, serviceUnavailable } from '#machinery';
+import { FakeClock } from '#testing';
+import { type NodeConfig } from '../config';
 import { AgentHarness } from '../testing/agent-harness';
+import { type BusHeartbeats } from './bus-heartbeats';
+import { NodeLease } from './lease';
 
 describe('an idle worker', () => {
   let harness: AgentHarness;
@@ -53,4 +59,21 @@ describe('an idle worker', () => {
     expect(await countWrites(100)).toBe(5);
     expect(heartbeats).toBe(35);
   });
+});
+
+it.each([
+  [serviceUnavailable('overloaded'), [75, 150]],
+  [conflict({ group: '', resource: 'leases' }, 'n1', 'changed'), [75, 95, 115, 135]],
+])('in a large cluster, does not hurry to renew a Lease after %s', async (error, expectedSeconds) => {
+  const clock = new FakeClock();
+  const stored = { spec: { leaseDurationSeconds: 150 } };
+  const client = { get: async () => stored, update: jest.fn().mockResolvedValueOnce(stored).mockRejectedValue(error) };
+  const heartbeats = { isHeard: true, lastReceipt: { pauseMs: 20_000 } } as BusHeartbeats;
+  const lease = new NodeLease({ nodeName: 'n1' } as NodeConfig, client as unknown as ObjectClient, clock, heartbeats);
+  const failedAt: number[] = [];
+  for (let second = 0; second <= 150; second += 5) {
+    await lease.renew('uid').catch(() => failedAt.push(second));
+    await clock.advance(5000);
+  }
+  expect(failedAt).toEqual(expectedSeconds);
 });

@@ -48,9 +48,13 @@ export class NodeLease {
     const { isHeard, lastReceipt } = this.heartbeats;
     const { durationSeconds } = busHeartbeatLease;
     const now = this.clock.monotonic();
+    const pauseMs = lastReceipt?.pauseMs ?? 0;
+    // In a large cluster, a failure brings no extra attempts while the controller hears the node: they would keep a gateway overloaded.
+    const isPatient = isHeard && pauseMs > 0;
+    if (this.lease === undefined && isPatient && this.renewedAt > -Infinity) return now - this.triedAt >= pauseMs;
     if (this.lease?.spec?.leaseDurationSeconds !== durationSeconds) return true;
-    if (now - this.triedAt < (lastReceipt?.pauseMs ?? 0)) return false;
-    return !isHeard || now - this.renewedAt >= (durationSeconds * 1000) / 2;
+    if (now - this.triedAt < pauseMs) return false;
+    return !isHeard || now - (isPatient ? this.triedAt : this.renewedAt) >= (durationSeconds * 1000) / 2;
   }
 
   private async write(nodeUid: string | undefined): Promise<void> {
