@@ -68,7 +68,7 @@ export class Nodes {
       child.on('message', ({ counts, writes, ...state }) => {
         this.#hosts.set(child, state);
         for (const [name, amount] of counts) report.count(name, amount);
-        for (const ms of writes) report.record('write by a thin agent', ms);
+        for (const ms of writes) report.record('write by a thin agent', ms ?? Infinity);
       });
     }
   }

@@ -33,10 +33,13 @@ export class ThinAgent {
     const request = async (subject, call, options) => {
       const start = performance.now();
       const isSentWrite = call.method !== 'GET' && bus.isConnected;
+      let reply;
       try {
-        return await bus.request(subject, call, options);
+        reply = await bus.request(subject, call, options);
+        return reply;
       } finally {
-        if (isSentWrite) host.recordWrite(performance.now() - start);
+        // JSON turns the Infinity of a failed write into null.
+        if (isSentWrite) host.recordWrite(reply?.status < 500 ? performance.now() - start : Infinity);
       }
     };
     this.client = createBusClient({
@@ -79,7 +82,7 @@ export class ThinAgent {
     lease.lease = await this.#retry('creating a Lease', () =>
       ignoring(client.create(resources.leases, first), 'AlreadyExists'),
     );
-    lease.renewedAt = clock.monotonic();
+    Object.assign(lease, { triedAt: clock.monotonic(), renewedAt: clock.monotonic() });
     this.#repeat('renewing a Lease', leaseSeconds * 250, () => lease.renew(metadata.uid));
   }
 
