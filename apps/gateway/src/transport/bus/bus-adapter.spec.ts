@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { apiSubject, createInProcessBus } from '#bus';
 import { delay } from '#machinery';
 import { silentLogger } from '#telemetry';
@@ -40,7 +41,9 @@ test('refuses long Leases while 64 other nodes renew theirs, and serves short on
     return ((await reply) as { status: number }).status;
   };
   const answer = async (requests: Promise<number>[]): Promise<number[]> => {
-    for (let second = 0; second < 4; second++) await clock.advance(1000);
+    // Writes start in batches, at the end of a turn of the event loop.
+    for (let turn = 0; turn < 5; turn++) await setImmediate();
+    await clock.advance(1000);
     return Promise.all(requests);
   };
   const many = Array.from({ length: 65 }, (_, node) => renew(node, 150));
