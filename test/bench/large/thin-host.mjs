@@ -14,7 +14,7 @@ import { ThinBus } from './thin-bus.mjs';
 const { Semaphore } = load('libs/machinery');
 const { createBusKey } = load('libs/pki');
 
-const starts = new Semaphore(16);
+const starts = new Semaphore(8);
 const agents = [];
 const writes = [];
 const counts = new Map();
