@@ -55,13 +55,15 @@ export class Report {
   }
 
   #summarize() {
-    return [...this.latencies.keys()].sort().map((row) => {
-      const sorted = Float64Array.from(this.latencies.get(row)).sort();
-      const [median, p99, most] = [0.5, 0.99, 1].map((share) =>
-        Math.round(sorted[Math.ceil(sorted.length * share) - 1]),
-      );
-      return { row, samples: sorted.length, median, p99, most, objective: OBJECTIVES_MS[row.split(' ')[0]] };
-    });
+    return [...this.latencies.keys()]
+      .sort((a, b) => a.localeCompare(b))
+      .map((row) => {
+        const sorted = Float64Array.from(this.latencies.get(row)).sort();
+        const [median, p99, most] = [0.5, 0.99, 1].map((share) =>
+          Math.round(sorted[Math.ceil(sorted.length * share) - 1]),
+        );
+        return { row, samples: sorted.length, median, p99, most, objective: OBJECTIVES_MS[row.split(' ')[0]] };
+      });
   }
 
   print(state, thinNodes) {
