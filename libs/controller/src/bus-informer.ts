@@ -180,7 +180,8 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
       const asked: StreamNeed = this.stream.need;
       try {
         if (asked === 'list') await this.list();
-        else await this.replay();
+        else if (this.monitor.jitterMs === 0) await this.replay();
+        else await this.monitor.replays.run(async () => (signal.aborted ? undefined : this.replay()));
         if (signal.aborted) return;
         this.apply(this.stream.drain().events);
         failures = this.stream.revision > before ? 0 : failures + 1;

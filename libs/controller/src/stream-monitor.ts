@@ -6,7 +6,7 @@ import {
   isEventMessage,
   smallClusterNodes,
 } from '#bus';
-import { type Clock, scaleTimeout, type Timer } from '#machinery';
+import { type Clock, scaleTimeout, Semaphore, type Timer } from '#machinery';
 
 /** Informers get a heartbeat every second. After this long without a message, they assume that events were lost. */
 export const staleMs = scaleTimeout(5000);
@@ -27,6 +27,8 @@ interface StreamReader {
 export class StreamMonitor {
   /** The number of Nodes, which scales the jitter of replays. Only workers count them, so other components replay at once. */
   nodeCount = 0;
+  /** A worker of a large cluster requests one replay at a time, since a slow gateway makes it repeat each of them. */
+  readonly replays = new Semaphore(1);
   private readonly readers = new Set<StreamReader>();
   private subscription: BusSubscription | undefined;
   private timer: Timer | undefined;

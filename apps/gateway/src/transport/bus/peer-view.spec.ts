@@ -129,6 +129,9 @@ describe.each([3, 120])('a worker among %d nodes', (size) => {
     await world.clock.advance(1);
     expect(world.replays).toHaveBeenCalledTimes(size > 100 ? 0 : 2);
     await world.clock.advance(2 * size);
+    // In a large cluster, the second replay waits for the first.
+    await world.replays.mock.results[0]?.value;
+    await world.clock.advance(1);
     expect(world.replays).toHaveBeenCalledTimes(2);
   });
 });
