@@ -117,12 +117,12 @@ export class ThinAgent {
   }
 
   async #retry(action, work) {
-    for (;;) {
+    for (let failures = 1; ; failures++) {
       try {
         return await work();
       } catch (error) {
         this.host.count(`${action} failed: ${error.code ?? error.message}`);
-        await sleep(500);
+        await sleep(Math.min(10_000, 500 * 2 ** failures));
       }
     }
   }
