@@ -52,7 +52,12 @@ type Lead = Parameters<LeaderElector['run']>[0];
 export function leaseElector(options: LeaseElectorOptions): LeaderElector {
   const identity = options.group === undefined ? options.identity : options.identity + GROUP_SUFFIX;
   const elector = new LeaseElection({ ...options, identity });
-  return { run: (lead) => elector.run(lead), stop: () => elector.stop(), fence: () => elector.fence() };
+  return {
+    run: (lead) => elector.run(lead),
+    stop: () => elector.stop(),
+    fence: () => elector.fence(),
+    isAlone: options.isAlone,
+  };
 }
 
 class LeaseElection {

@@ -41,6 +41,8 @@ const workerSubjects = new Set(
 );
 /** In a large cluster, the streams of workers get one in so many heartbeats. Informers allow five seconds of silence. */
 const workerBeatRatio = 3;
+/** An idle single server sends one in so many heartbeats. */
+const aloneBeatRatio = 3;
 /** How many nodes get a heartbeat on their own streams at a time. That is 3 ms for each node, and workers allow 6 ms of silence. */
 const nodesPerBeat = 334;
 /** Larger intervals are announced without their events. Informers then request a replay, which comes in parts. */
@@ -72,6 +74,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   /** For pods and for Nodes: the streams by node name. */
   private readonly nodeStreams = new Map<ServedResource, Map<string, Stream>>();
   private beats = 0;
+  private idleBeats = 0;
   /** The nodes that still await their heartbeat in this round, and the revision at which the round began. */
   private round = { nodes: [] as string[], revision: 0 };
   /** While on standby: the end of the last interval received, by subject. */
@@ -235,6 +238,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   private beat(): void {
     const { revision, idleSince } = this.feed;
     if (this.lastFullBeat !== undefined && idleSince <= this.lastFullBeat) return this.beatIdle(this.lastFullBeat);
+    this.idleBeats = 0;
     const { size } = this.table.require(resources.nodes).cache;
     const ratio = size > smallClusterNodes ? workerBeatRatio : 1;
     if (this.round.nodes.length === 0) {
@@ -252,6 +256,8 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   }
 
   private beatIdle(since: number): void {
+    // With several servers, clients also take these heartbeats as a sign that their broker is alive.
+    if (this.elector.isAlone?.() && this.idleBeats++ % aloneBeatRatio !== 0) return;
     const active = this.streams.filter(
       ({ stream: { subject, prev } }) => subject === leaseSubject || (subject === nodesSubject && prev > since),
     );
