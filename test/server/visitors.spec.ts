@@ -111,6 +111,12 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'the visitors of a single server', (
 
     it('do not notice a crash of the supervisor', () => expectUnnoticed(() => sh(crash).then(untilReady)));
 
+    it('do not notice when the next supervisor replaces a control plane that hangs', async () => {
+      const [hanging] = await lab.controlPlanePids('host1');
+      await expectUnnoticed(() => sh(`kill -STOP ${hanging}; ${crash}`).then(untilReady));
+      expect(await lab.controlPlanePids('host1')).toEqual([expect.not.stringMatching(`^${hanging}$`)]);
+    });
+
     it('do not notice a setting with which the ingress cannot start', () =>
       expectUnnoticed(async () => {
         await expect(sh('nestor server config set components.ingress.HTTPS_PORT=6443')).rejects.toThrow(

@@ -9,6 +9,7 @@ import {
   lockDirectory,
   recordProcess,
   releaseServerMemory,
+  sharedProcessName,
   unitRoot,
 } from '#cluster';
 import { UserError } from '#machinery';
@@ -97,6 +98,8 @@ async function prepareStart(local: LocalServer): Promise<void> {
   const { directory, self } = local;
   const problem = await findAddressProblem(self);
   if (problem !== undefined) throw new UserError(problem);
+  // After a crash of the last supervisor, it may still hold the store and the ports.
+  await endSurvivor(directory, sharedProcessName, 'SIGKILL');
   await checkEncryptionKey(local);
   await installStagedStore(directory);
   // Without the folder, other modules would take this for the first start.

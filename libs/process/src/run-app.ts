@@ -60,7 +60,9 @@ interface ConfiguredApp extends App {
  * exceeded stop timeout or a second signal; 2 for invalid settings.
  */
 export async function runApps(apps: readonly App[], host: Host): Promise<void> {
-  const name = apps.map(({ component }) => component.name).join(',');
+  const names = apps.map(({ component }) => component.name);
+  // A long list would push the cause out of a shortened message.
+  const name = names.length > 3 ? `${names[0]} and ${names.length - 1} more` : names.join();
   if (host.args.some((argument) => argument === '--help' || argument === '-h')) {
     for (const { component } of apps) {
       const variables = describeSettings({ ...component.settings, ...processSettings });

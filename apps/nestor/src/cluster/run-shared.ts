@@ -53,6 +53,8 @@ export function runShared(
     process.on(event, () => {
       isEnding = true;
       stopLast();
+      // NATS has ended with the supervisor, so no order would help. The next supervisor needs the ports soon.
+      if (event === 'disconnect') for (const stop of stops.values()) stop();
     });
   }
 }

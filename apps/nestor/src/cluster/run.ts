@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import {
   digestVariable,
   isServerDirectory,
+  recordProcess,
   releaseServerMemory,
   releaseStartupMemory,
   serverDirectory,
@@ -22,8 +23,11 @@ export async function runComponents(names: readonly string[], { pki }: { readonl
   const { signal } = new AbortController();
   const releaseMemory = (): Promise<void> =>
     server ? releaseServerMemory(server, signal) : releaseStartupMemory(signal);
-  if (process.connected && names.join() === sharedProcessName)
-    return runShared((name, env) => chooseApps([name], pki, env), releaseMemory);
+  if (server && process.connected && names.join() === sharedProcessName) {
+    runShared((name, env) => chooseApps([name], pki, env), releaseMemory);
+    // A full disk must not keep the server from starting.
+    return recordProcess(server, sharedProcessName).catch(console.error);
+  }
   const apps = chooseApps(names, pki, process.env);
   if (server === undefined || !process.env[digestVariable]) await runProcess(apps);
   else await runLasting(names.join(), apps, server);

@@ -18,7 +18,7 @@ export function killComponents(directory: ServerDirectory, supervisorPid: number
   for (const name of lastingProcesses) signalProcess(findProcess(directory, name), 'SIGKILL');
 }
 
-/** Ends the lasting process that an earlier supervisor has left, if there is one, and waits for its exit. */
+/** Ends the process that an earlier supervisor has left, if there is one, and waits for its exit. */
 export async function endSurvivor(directory: ServerDirectory, name: string, first: NodeJS.Signals): Promise<void> {
   for (const signal of [first, 'SIGKILL'] as const) {
     signalProcess(findProcess(directory, name), signal);

@@ -186,13 +186,16 @@ export class ProcessGroup {
     const onError = (error: Error): void => logger.error({ err: error }, `cannot write the log of ${name}`);
     const open = () =>
       new RotatingLog(join(this.local.directory.logs, `${name}.log`), { ...processLogLimits, onError });
-    // Opened at the first line, because an adopted process rotates the file itself.
+    // Opened only for a child, because an adopted process rotates the file itself.
     const log = { write: (line: string) => getOrCreate(this.logs, name, open).write(line) };
     return superviseProcess({
       name,
       command: () => this.command(name),
-      launch: (command, onLine) =>
-        this.sharedFor(name)?.start(name, command.env, onLine) ?? spawnProcess(command, onLine),
+      launch: (command, onLine) => {
+        // Creates the file, which `nestor status` may tell users to read.
+        log.write('');
+        return this.sharedFor(name)?.start(name, command.env, onLine) ?? spawnProcess(command, onLine);
+      },
       log,
       clock: systemClock,
       logger,

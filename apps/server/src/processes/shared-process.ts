@@ -50,6 +50,8 @@ export class SharedProcess {
     const [owner = ''] = line.split('\t', 1);
     const read = this.readers.get(owner);
     if (read) return read(line.slice(owner.length + 1));
+    // The gateway's audit events, and the logs of its workers.
+    if (line.startsWith('{')) return this.readers.get('gateway')?.(line);
     // Node's own output, such as the report of a full heap, concerns all.
     for (const name of this.members.keys()) this.readers.get(name)?.(line);
   }
