@@ -14,7 +14,7 @@ import { ManagedProcess } from './managed-process';
 
 const nestor = [process.execPath, join(__dirname, '../../../bin/nestor')] as const;
 
-/** All messages on the bus during eight idle heartbeats in a row. A single server renews the shared Lease of the controllers once in that time. */
+/** All messages on the bus during three idle heartbeats in a row, or nine seconds. A single server renews the shared Lease of the controllers every eight. */
 async function recordIdleMessages(pki: string, url: string): Promise<Message[]> {
   const read = (name: string): string => readFileSync(join(pki, 'gateway', name), 'utf8');
   const { publicKey, seed } = await createBusKey();
@@ -27,15 +27,15 @@ async function recordIdleMessages(pki: string, url: string): Promise<Message[]> 
     identity: { user: 'test', credentials: () => ({ token, seed }), onRenewed: () => () => undefined },
     tls: () => ({ caPem: read('ca.crt'), certificatePem: read('client.crt'), keyPem: read('client.key') }),
   });
-  let seconds: Message[][] = [];
+  let periods: Message[][] = [];
   bus.subscribe('nestor.>', (message) => {
-    if (message.subject === 'nestor.event.core.pods') seconds = [];
-    if (message.subject === idleSubject) seconds.push([]);
-    seconds.at(-1)?.push(message);
+    if (message.subject === 'nestor.event.core.pods') periods = [];
+    if (message.subject === idleSubject) periods.push([]);
+    periods.at(-1)?.push(message);
   });
   return eventually(() => {
-    expect(seconds.length).toBeGreaterThan(8);
-    return seconds.slice(0, 8).flat();
+    expect(periods.length).toBeGreaterThan(3);
+    return periods.slice(0, 3).flat();
   }, 60_000).finally(() => bus.close());
 }
 
@@ -110,7 +110,7 @@ describeWith(['nats'], 'nestor run', () => {
     const idle = await recordIdleMessages(pki, `tls://127.0.0.1:${nats}`);
     const payloads = idle.map(({ payload }) => payload as { method?: string; rev?: number; events?: unknown[] });
     const revisions = payloads.flatMap(({ rev }) => rev ?? []);
-    expect(payloads.filter(({ events }) => events?.length === 0)).toHaveLength(16);
+    expect(payloads.filter(({ events }) => events?.length === 0)).toHaveLength(6);
     // The limits allow for a second round of renewals, since a busy machine skips heartbeats.
     expect(revisions.at(-1)! - revisions[0]!).toBeLessThanOrEqual(10);
     expect(payloads.filter(({ method }) => method === 'GET').length).toBeLessThanOrEqual(24);

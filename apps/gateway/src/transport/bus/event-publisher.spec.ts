@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { resources } from '#api';
 import { type EventMessage, eventSubject, idleSubject } from '#bus';
 import { createBusClient } from '#client';
-import { createInformerFactory } from '#controller';
+import { alwaysLeader, createInformerFactory } from '#controller';
 import { systemClock } from '#machinery';
 import { silentLogger } from '#telemetry';
 import { FakeClock } from '#testing';
@@ -44,6 +44,30 @@ describe('a stream of events without subscribers', () => {
 });
 
 describe('heartbeats', () => {
+  it('come every three seconds on an idle single server, and each second once it has a peer', async () => {
+    const clock = new FakeClock();
+    let isAlone = true;
+    const publisherElector = () => ({ ...alwaysLeader(), isAlone: () => isAlone });
+    const set = await startGateways(1, { clock, publisherElector });
+    let beats = 0;
+    set.bus.subscribe(idleSubject, () => void beats++);
+    const countBeats = async (seconds: number): Promise<number> => {
+      beats = 0;
+      for (let second = 0; second < seconds; second++) await clock.advance(1000);
+      return beats;
+    };
+    try {
+      // A new gateway still writes the status of its default objects.
+      await countBeats(24);
+      expect(await countBeats(6)).toBe(2);
+      isAlone = false;
+      expect(await countBeats(6)).toBe(6);
+    } finally {
+      const ticks = setInterval(() => void clock.advance(100), 1);
+      await set.stop().finally(() => clearInterval(ticks));
+    }
+  });
+
   it('go to every stream after a change or a new leader, and are shared while Leases are only renewed', async () => {
     const clock = new FakeClock();
     const set = await startGateways(1, { clock });
