@@ -50,7 +50,9 @@ describe('heartbeats', () => {
     const publisherElector = () => ({ ...alwaysLeader(), isAlone: () => isAlone });
     const set = await startGateways(1, { clock, publisherElector });
     let beats = 0;
-    set.bus.subscribe(idleSubject, () => void beats++);
+    set.bus.subscribe(idleSubject, () => {
+      beats++;
+    });
     const countBeats = async (seconds: number): Promise<number> => {
       beats = 0;
       for (let second = 0; second < seconds; second++) await clock.advance(1000);
