@@ -40,7 +40,7 @@ export function linkSchemas(): ReadonlyMap<string, StructSchema> {
       const isUnion = name.endsWith('.JSONSchemaProps') && schemaUnions.has(field);
       const schema: Schema = isUnion ? uniform({ type: 'any', objects: struct }) : schemaOf(type, marker, structs);
       const { embedded, written, omitEmpty, omitZero } = layoutOf(schema, required === 1, goFields.get(field));
-      // All fields have the same keys, for the reason given at `uniform`.
+      // All field descriptions have the same keys, so that V8 gives them one hidden class.
       fields[field] = {
         schema,
         description,

@@ -14,7 +14,7 @@ export function runShared(
   /** By name, in the order of their start. */
   const stops = new Map<string, () => void>();
   let isEnding = false;
-  // Each needs the earlier ones to release its Leases.
+  // Stop in reverse order: the controllers release their Leases through the gateway and the store.
   const stopLast = (): void => ([...stops.values()].at(-1) ?? (() => process.exit(0)))();
 
   async function start(name: string, env: NodeJS.ProcessEnv): Promise<void> {
@@ -33,7 +33,7 @@ export function runShared(
         removals.push(() => process.off(event, listener));
       },
       exit(code) {
-        // Only the end of the process frees what a failed component holds.
+        // A failed component may still hold ports and file locks, so the whole process exits.
         if (code !== 0) process.exit(code);
         for (const remove of removals) remove();
         stops.delete(name);
@@ -53,7 +53,7 @@ export function runShared(
     process.on(event, () => {
       isEnding = true;
       stopLast();
-      // NATS has ended with the supervisor, so no order would help. The next supervisor needs the ports soon.
+      // The supervisor has died, and NATS with it, so no Lease can be released. Stop all components at once to free their ports.
       if (event === 'disconnect') for (const stop of stops.values()) stop();
     });
   }

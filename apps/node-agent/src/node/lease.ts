@@ -49,7 +49,8 @@ export class NodeLease {
     const { durationSeconds } = busHeartbeatLease;
     const now = this.clock.monotonic();
     const pauseMs = lastReceipt?.pauseMs ?? 0;
-    // In a large cluster, a failure brings no extra attempts while the controller hears the node: they would keep a gateway overloaded.
+    // In a large cluster, a failed Lease renewal is not retried early while the node controller acknowledges this node's heartbeats.
+    // The retries of thousands of nodes would keep the gateways overloaded.
     const isPatient = isHeard && pauseMs > 0;
     if (this.lease === undefined && isPatient && this.renewedAt > -Infinity) return now - this.triedAt >= pauseMs;
     if (this.lease?.spec?.leaseDurationSeconds !== durationSeconds) return true;

@@ -27,7 +27,7 @@ import { type ProcessCommand } from './supervised-process';
 
 type Variables = Readonly<Record<string, string>>;
 
-/** Each of glibc's arenas keeps freed memory. */
+/** Limits glibc's malloc arenas, because each arena holds freed memory back from the operating system. */
 const mallocVariables: Variables = { MALLOC_ARENA_MAX: '2' };
 
 export function sharedProcessCommand({ directory }: LocalServer): ProcessCommand {

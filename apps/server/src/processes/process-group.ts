@@ -186,13 +186,13 @@ export class ProcessGroup {
     const onError = (error: Error): void => logger.error({ err: error }, `cannot write the log of ${name}`);
     const open = () =>
       new RotatingLog(join(this.local.directory.logs, `${name}.log`), { ...processLogLimits, onError });
-    // Opened only for a child, because an adopted process rotates the file itself.
+    // The log is opened on first use, because a process left by an earlier supervisor writes and rotates the file itself.
     const log = { write: (line: string) => getOrCreate(this.logs, name, open).write(line) };
     return superviseProcess({
       name,
       command: () => this.command(name),
       launch: (command, onLine) => {
-        // Creates the file, which `nestor status` may tell users to read.
+        // The log file must exist even if the process prints nothing, because `nestor status` tells users to read it.
         log.write('');
         return this.sharedFor(name)?.start(name, command.env, onLine) ?? spawnProcess(command, onLine);
       },

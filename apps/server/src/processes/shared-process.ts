@@ -52,7 +52,7 @@ export class SharedProcess {
     if (read) return read(line.slice(owner.length + 1));
     // The gateway's audit events, and the logs of its workers.
     if (line.startsWith('{')) return this.readers.get('gateway')?.(line);
-    // Node's own output, such as the report of a full heap, concerns all.
+    // Output of Node.js itself, such as an out-of-memory report, goes to the log of every component.
     for (const name of this.members.keys()) this.readers.get(name)?.(line);
   }
 }

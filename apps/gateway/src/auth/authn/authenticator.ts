@@ -114,7 +114,8 @@ export function authenticated(user: UserInfo): UserInfo {
 /** The token from the `Authorization` header, or from the subprotocol list for WebSockets of browsers. */
 export function bearerToken(request: Pick<IncomingMessage, 'headers'>): string | undefined {
   const { authorization = '' } = request.headers;
-  // The expression takes half as long as the token's hash. These three are the only white space that a header can contain.
+  // Fast path for the usual header, since the regular expression below is slow on long tokens.
+  // Space, tab and no-break space are the only white space that an HTTP header value can contain.
   const rest = authorization.startsWith('Bearer ') ? authorization.slice('Bearer '.length) : '';
   if (rest !== '' && !rest.includes(' ') && !rest.includes('\t') && !rest.includes('\u00a0')) return rest;
   const match = /^Bearer +(\S+)\s*$/i.exec(authorization);

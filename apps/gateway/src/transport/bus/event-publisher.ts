@@ -43,7 +43,10 @@ const workerSubjects = new Set(
 const workerBeatRatio = 3;
 /** An idle single server sends one in so many heartbeats. */
 const aloneBeatRatio = 3;
-/** How many nodes get a heartbeat on their own streams at a time. That is 3 ms for each node, and workers allow 6 ms of silence. */
+/**
+ * The most nodes whose own streams get a heartbeat in one second. A round over 5,000 nodes then takes 15 s, and workers of such a
+ * cluster request a replay only after 35 s of silence.
+ */
 const nodesPerBeat = 334;
 /** Larger intervals are announced without their events. Informers then request a replay, which comes in parts. */
 const maximumBytes = 512 << 10;
@@ -57,7 +60,7 @@ interface SizedEvent {
 /** An event stream: of a resource, or of the part that concerns one node. */
 interface Stream {
   readonly subject: string;
-  /** The stream has had no event since this revision. Heartbeats all start here, so losing one of them leaves no gap. */
+  /** The revision since which the stream has had no event. Each heartbeat covers all revisions after it, so a lost heartbeat needs no replay. */
   prev: number;
 }
 
@@ -267,7 +270,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
     for (const { stream } of active) this.send(stream, []);
   }
 
-  /** Keeps the streams of each node, even if nothing happens on them. @returns the names of the nodes */
+  /** Opens the event streams of new nodes, drops the streams of deleted nodes, and returns the names of all nodes. */
   private followNodes(): string[] {
     const nodes = this.table.require(resources.nodes);
     const names = nodes.cache.range(nodes.cache.prefix).map(({ object }) => object.metadata?.name ?? '');
