@@ -47,7 +47,9 @@ export class PodObserver {
   async observe(worker: PodWorker): Promise<Observation> {
     const { runtime } = this;
     const { uid } = worker;
-    const [sandboxes, containers] = await Promise.all([runtime.listSandboxes(uid), runtime.listContainers(uid)]);
+    // In this order, a container that has ended with its sandbox is never seen beside a ready sandbox, and restarted in it.
+    const containers = await runtime.listContainers(uid);
+    const sandboxes = await runtime.listSandboxes(uid);
     for (const sandbox of sandboxes) {
       const { ip, ipv6 } = sandbox;
       if (worker.lifecycle.stage !== 'finished') this.addresses.claimSandbox(sandbox);

@@ -14,6 +14,22 @@ describe('pod worker', () => {
 
   const waiting = (name: string) => harness.status(name).containerStatuses?.[0]?.state?.waiting;
 
+  it('restarts a container only once if its sandbox ends while the pod is being observed', async () => {
+    const { runtime } = harness;
+    const listContainers = runtime.listContainers.bind(runtime);
+    const spy = jest.spyOn(runtime, 'listContainers');
+    await harness.start();
+    harness.cluster.add(harness.pod('web'));
+    await harness.run(100);
+    spy.mockImplementationOnce(async (uid) => {
+      await runtime.stopSandbox(runtime.running('main')!.sandboxId);
+      return listContainers(uid);
+    });
+    harness.cluster.edit(resources.pods, 'default/web', (pod) => (pod.metadata!.generation! += 1));
+    await harness.run(60_000);
+    expect(harness.status('web').containerStatuses).toMatchObject([{ restartCount: 1, ready: true }]);
+  });
+
   it('pulls a missing image', async () => {
     await harness.start();
     harness.cluster.add(harness.pod('web', (pod) => (pod.spec!.containers[0]!.image = 'nginx:1.27')));
