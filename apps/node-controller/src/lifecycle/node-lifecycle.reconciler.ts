@@ -122,7 +122,7 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
     this.registered.clear();
     if (this.config.bus === undefined) return;
     listenToHeartbeats(this.config.bus, signal, {
-      isLargeCluster: () => this.registered.size > smallClusterNodes,
+      isLargeCluster: () => this.census.size > smallClusterNodes,
       onHeartbeat: (name) => {
         if (!this.lastSeen.has(name)) return;
         if (this.silence(name) >= this.graceOf(name)) this.watches.queue.add(name);
@@ -220,7 +220,7 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
         isNodeReady(one) && beatsOnBus(this.leases.get(LEASES, name)) && this.silence(name) > this.graceOf(name) / 2
       );
     };
-    if (this.registered.size <= smallClusterNodes || !isLate(node)) return false;
+    if (this.census.size <= smallClusterNodes || !isLate(node)) return false;
     const now = this.awake.now();
     if (now >= this.patientUntil && this.nodes.list().filter(isLate).length > MASS_SILENCE_NODES)
       this.patientUntil = now + this.graceMs;

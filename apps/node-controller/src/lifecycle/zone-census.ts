@@ -10,6 +10,10 @@ export class ZoneCensus {
   private readonly sizes = new Map<string, ZoneSize>();
   private ready = 0;
 
+  get size(): number {
+    return this.nodes.size;
+  }
+
   get isAnyReady(): boolean {
     return this.ready > 0;
   }
