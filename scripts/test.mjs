@@ -50,7 +50,10 @@ const CHECKS = ['format', 'layers', 'lint', 'perl', 'types', 'unused'];
 
 /** A job that keeps a processor busy takes two slots. One that mostly waits for its cluster takes one, or half of one. */
 const SLOTS = 2 * Math.max(2, availableParallelism());
-/** Further slots, which are given out only while the processors have time left. In a container, `cpus` may list those of its host. */
+/**
+ * Further slots, which small jobs get while the processors have time left. A larger job would overload them for many minutes after one idle
+ * moment. In a container, `cpus` may list the processors of its host.
+ */
 const SPARE_SLOTS = cpus().length === availableParallelism() ? SLOTS / 2 : 0;
 const MIN_IDLE_SHARE = 0.2;
 /** The unit suites of a job share their modules. Larger jobs load less code, and smaller ones use more processors. */
@@ -118,8 +121,8 @@ const environment = {
 };
 /** For jobs that download nothing. Each start of Node takes three times as long if it must parse a system's CAs. */
 const OFFLINE = { NODE_EXTRA_CA_CERTS: undefined };
-/** Ends a job that hangs. */
-const jobLimitMs = (options.long ? 75 : 20) * 60_000;
+/** Ends a job that hangs. On slow processors, the longest suites of `--all` need up to 20 minutes. */
+const jobLimitMs = (options.long ? 75 : 30) * 60_000;
 
 function isSelected(path) {
   return patterns.length === 0 || patterns.some((pattern) => new RegExp(pattern).test(path));
@@ -287,7 +290,7 @@ async function runJobs(jobs) {
     const free = active.reduce((rest, { slots }) => rest - slots, SLOTS);
     const isDockerBusy = active.some(({ usesDocker }) => usesDocker);
     const hasSpare = idleShare > MIN_IDLE_SHARE && !options.long && active.every(({ slots }) => slots < SLOTS);
-    const fits = (slots) => slots <= free || (hasSpare && slots <= Math.min(2, free + SPARE_SLOTS));
+    const fits = (slots) => slots <= free || (hasSpare && slots <= Math.min(1, free + SPARE_SLOTS));
     const next = waiting.find(({ slots, usesDocker }) => fits(slots) && !(usesDocker && isDockerBusy));
     idleShare = 0;
     if (next === undefined) {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, dirname, join, relative } from 'node:path';
 
 const NOT_SOURCES = /^(\.git|dist|release|coverage|test-results)$|(^|\/)(node_modules|src\/generated)$/;
-const LIMIT_MS = 1_050_000;
+const LIMIT_MS = 1_500_000;
 
 const root = join(__dirname, '../../..');
 const node = process.env['NESTOR_TEST_NODE'] ?? process.execPath;
