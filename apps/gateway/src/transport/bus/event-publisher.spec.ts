@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { resources } from '#api';
-import { type EventMessage, eventSubject, idleSubject } from '#bus';
+import { type EventMessage, eventSubject, idleSubject, nodeSubject } from '#bus';
 import { createBusClient } from '#client';
 import { alwaysLeader, createInformerFactory } from '#controller';
 import { systemClock } from '#machinery';
@@ -41,6 +41,43 @@ describe('a stream of events without subscribers', () => {
     });
     await fc.assert(property, { numRuns: 20 });
   });
+});
+
+it('continues every stream without a gap when the same gateway leads again', async () => {
+  const electors = [alwaysLeader(), alwaysLeader()];
+  let leadAgain = (): unknown => undefined;
+  const set = await startGateways(1, {
+    publisherElector: () => ({
+      ...electors[1]!,
+      run: (lead) => {
+        leadAgain = () => electors[1]!.run(lead);
+        return electors[0]!.run(lead);
+      },
+    }),
+  });
+  const gateway = set.gateways[0]!;
+  const last = new Map<string, EventMessage>();
+  set.bus.subscribe('nestor.event.>', ({ subject, payload }) => void last.set(subject, payload as EventMessage));
+  try {
+    for (const name of ['changed', 'same'])
+      await gateway.call('POST', '/api/v1/nodes', { body: { metadata: { name } } });
+    const [changed, same] = (await gateway.call('GET', '/api/v1/nodes')).body.items;
+    await electors[0]!.stop();
+    const body = { ...changed, spec: { unschedulable: true } };
+    await gateway.call('PUT', '/api/v1/nodes/changed', { body });
+    await gateway.call('GET', '/api/v1/nodes');
+    const resumed = new Promise((resolve) => set.bus.subscribe(nodeSubject('nodes', 'changed'), resolve));
+    leadAgain();
+    const prev = Number(changed.metadata.resourceVersion);
+    expect(await resumed).toMatchObject({ payload: { prev, events: [{ object: { spec: body.spec } }] } });
+    await gateway.call('GET', '/api/v1/nodes');
+    expect(last.get(nodeSubject('nodes', 'same'))).toMatchObject({
+      prev: Number(same.metadata.resourceVersion),
+      events: [],
+    });
+  } finally {
+    await set.stop();
+  }
 });
 
 describe('heartbeats', () => {

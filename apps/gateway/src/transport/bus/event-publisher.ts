@@ -64,6 +64,9 @@ interface Stream {
   prev: number;
 }
 
+/** How far a stream has been published: up to `rev`, with no event after `prev`. */
+type StreamPosition = Pick<EventMessage, 'prev' | 'rev'>;
+
 /**
  * Publishes the events of the watch caches as contiguous intervals of revisions.
  *
@@ -80,8 +83,8 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   private idleBeats = 0;
   /** The nodes that still await their heartbeat in this round, and the revision at which the round began. */
   private round = { nodes: [] as string[], revision: 0 };
-  /** While on standby: the end of the last interval received, by subject. */
-  private readonly heard = new Map<string, number>();
+  /** While on standby: the position of each stream, by subject. */
+  private readonly heard = new Map<string, StreamPosition>();
   private listening: BusSubscription | undefined;
   /** Revision of the last heartbeat on every stream. Undefined if the next heartbeat must go to every stream. */
   private lastFullBeat: number | undefined;
@@ -125,7 +128,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
       this.takeOver();
       for (;;) {
         await delay(this.clock, untilNextPeriod(this.clock, heartbeatMs), signal).catch(() => undefined);
-        if (signal.aborted) return;
+        if (signal.aborted) return this.rememberPositions();
         this.beat();
       }
     } finally {
@@ -136,10 +139,19 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
     }
   }
 
-  private listen(): void {
+  /** If this gateway leads again before another has published, it continues without a gap, which would make every informer request a replay. */
+  private rememberPositions(): void {
+    const ofNodes = [...this.nodeStreams.values()].flatMap((byNode) => [...byNode.values()]);
     this.heard.clear();
+    for (const { subject, prev } of [...this.streams.map(({ stream }) => stream), ...ofNodes])
+      this.heard.set(subject, { prev, rev: this.feed.revision });
+  }
+
+  private listen(): void {
     this.listening = this.bus.subscribe(everyEvent, ({ subject, payload }) => {
-      if (isEventMessage(payload)) this.heard.set(subject, Math.max(this.heard.get(subject) ?? 0, payload.rev));
+      if (!isEventMessage(payload) || payload.rev <= (this.heard.get(subject)?.rev ?? 0)) return;
+      const { prev, rev, events } = payload;
+      this.heard.set(subject, { prev: events.length > 0 || subject === idleSubject ? rev : prev, rev });
     });
   }
 
@@ -151,8 +163,13 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
     this.nodeStreams.set(this.table.require(resources.nodes), new Map());
     this.followTable();
     this.followNodes();
-    for (const [resource, byNode] of this.nodeStreams)
-      for (const [node, stream] of byNode) this.send(stream, this.missed(resource, stream, node));
+    for (const [resource, byNode] of this.nodeStreams) {
+      // One pass over the history. A pass for each of thousands of nodes would outlast the publisher's Lease.
+      const history = new Map<string, CacheEvent[]>();
+      for (const event of resource.cache.eventsAfter(resource.cache.oldestRevision) ?? [])
+        appendTo(history, nodeOf(resource, event.object.object), event);
+      for (const [node, stream] of byNode) this.send(stream, this.missed(resource, stream, history.get(node) ?? []));
+    }
     // Streams opened later start at the current revision.
     this.heard.clear();
     this.lastFullBeat = undefined;
@@ -185,7 +202,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
       }
       one.unsubscribe();
       this.streams.splice(this.streams.indexOf(one), 1);
-      this.heard.set(one.stream.subject, one.stream.prev);
+      this.heard.set(one.stream.subject, { prev: one.stream.prev, rev: one.stream.prev });
     }
     for (const [subject, resource] of served) this.publishResource(resource, this.open(subject));
   }
@@ -218,24 +235,34 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   }
 
   private open(subject: string): Stream {
-    const subjects = [leaseSubject, nodesSubject].includes(subject) ? [subject] : [subject, idleSubject];
-    const ends = subjects.flatMap((one) => this.heard.get(one) ?? []);
+    return { subject, prev: this.findPosition(subject).prev };
+  }
+
+  /** Where the last publisher has left the stream. The caches' revision, if that is earlier or the position is unknown. */
+  private findPosition(subject: string): StreamPosition {
     const { revision } = this.feed;
-    return { subject, prev: ends.length === 0 ? revision : Math.min(Math.max(...ends), revision) };
+    const own = this.heard.get(subject);
+    const idle = [leaseSubject, nodesSubject].includes(subject) ? undefined : this.heard.get(idleSubject);
+    const { prev = revision, rev = revision } = ((idle?.rev ?? 0) > (own?.rev ?? 0) ? idle : own) ?? {};
+    return { prev: Math.min(prev, revision), rev: Math.min(rev, revision) };
   }
 
   /**
-   * The events since the stream's last interval. Empty if the cache no longer has them; the next interval then leaves a
-   * gap.
+   * The events since the stream's last interval. Empty if the cache no longer has them; the next interval then leaves a gap.
+   * @param ofNode for the stream of a node: all of its events that the cache has
    */
-  private missed(resource: ServedResource, stream: Stream, node?: string): readonly SizedEvent[] | undefined {
-    const events = resource.cache.eventsAfter(stream.prev);
-    if (events === undefined) stream.prev = this.feed.revision;
-    return toEvents(
-      resource,
-      stream,
-      events?.filter(({ object }) => node === undefined || nodeOf(resource, object.object) === node) ?? [],
-    );
+  private missed(
+    resource: ServedResource,
+    stream: Stream,
+    ofNode?: readonly CacheEvent[],
+  ): readonly SizedEvent[] | undefined {
+    const { rev } = this.findPosition(stream.subject);
+    if (rev < resource.cache.oldestRevision) {
+      stream.prev = this.feed.revision;
+      return [];
+    }
+    const events = ofNode?.filter(({ revision }) => revision > rev) ?? resource.cache.eventsAfter(rev) ?? [];
+    return toEvents(resource, stream, events);
   }
 
   private beat(): void {
