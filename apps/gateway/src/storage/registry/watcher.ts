@@ -1,3 +1,4 @@
+import { resources } from '#api';
 import {
   ApiError,
   type Clock,
@@ -133,7 +134,7 @@ export class Watcher implements CacheSubscriber, BacklogOwner {
       return this.fail(expired(`too old resource version: ${this.position} (${cache.oldestRevision})`).status);
     }
     this.unsubscribe = cache.subscribe(this);
-    this.enqueue(cache.eventsAfter(this.position) ?? []);
+    this.enqueue(preselect(cache.eventsAfter(this.position) ?? [], this.plan));
     if (withInitialState) yield* this.sendState();
     yield* this.sendBacklog();
   }
@@ -280,6 +281,21 @@ export class Watcher implements CacheSubscriber, BacklogOwner {
     this.stallTimer?.cancel();
     for (const timer of this.timers) timer.cancel();
   }
+}
+
+/**
+ * Drops past events that cannot match a selector for one name, or for the pods of one node. After a failure thousands of nodes ask for
+ * their few events at once. Only these two fields are certain to be the same in the stored and the served object.
+ */
+function preselect(events: readonly CacheEvent[], { resource, selection }: WatchPlan): readonly CacheEvent[] {
+  const field = resource.definition === resources.pods ? 'spec.nodeName' : 'metadata.name';
+  const value = selection.fields.find((one) => one.field === field && !one.negated)?.value;
+  const read = resource.fieldGetter(field);
+  if (value === undefined || read === undefined) return events;
+  return events.filter(
+    ({ object, previous }) =>
+      read(object.object) === value || (previous !== undefined && read(previous.object) === value),
+  );
 }
 
 function statusOf(error: unknown): Status {

@@ -25,31 +25,40 @@ test.each([[null], [[]], ['GET /'], [7]])('answers %j with a bad request, and ke
   await bus.close();
 });
 
-test('refuses long Leases while 64 other nodes renew theirs, and serves short ones', async () => {
+test('queues long Leases and replays, refuses them before their callers give up, and serves short Leases at once', async () => {
   const clock = new FakeClock();
   const bus = createInProcessBus({ clock, random: () => 0, logger: silentLogger() });
   const service = await serveBus(bus, {
-    api: { handle: () => delay(clock, 1000).then(() => ({ type: 'object', status: 200, object: {} })) },
+    api: { handle: () => delay(clock, 400).then(() => ({ type: 'object', status: 200, object: {} })) },
+    clock,
     audit: {},
     metrics: { begin: () => () => undefined },
     groupsOf: () => ['system:nodes'],
   } as never);
-  const renew = async (node: number, leaseDurationSeconds: number): Promise<number> => {
+  const statuses = new Map<number, number>();
+  const send = async (node: number, call: object): Promise<void> => {
+    const subject = apiSubject(`system:node:${node}`);
+    const reply = await bus.request(subject, { userAgent: 'test', ...call }, { deadlineMs: 10_000 });
+    statuses.set(node, (reply as { status: number }).status);
+  };
+  const renew = (node: number, leaseDurationSeconds: number): Promise<void> => {
     const path = `/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/${node}`;
-    const call = { method: 'PUT', path, userAgent: 'test', body: { spec: { leaseDurationSeconds } } };
-    const reply = bus.request(apiSubject(`system:node:${node}`), call, { deadlineMs: 5000 });
-    return ((await reply) as { status: number }).status;
+    return send(node, { method: 'PUT', path, body: { spec: { leaseDurationSeconds } } });
   };
-  const answer = async (requests: Promise<number>[]): Promise<number[]> => {
-    // Writes start in batches, at the end of a turn of the event loop.
+  const serveRound = async (): Promise<void> => {
+    // Requests start in batches, at the end of a turn of the event loop.
     for (let turn = 0; turn < 5; turn++) await setImmediate();
-    await clock.advance(1000);
-    return Promise.all(requests);
+    await clock.advance(400);
   };
-  const many = Array.from({ length: 65 }, (_, node) => renew(node, 150));
-  expect((await answer([...many, renew(65, 10)])).slice(63)).toEqual([200, 503, 200]);
-  const faulty = Array.from({ length: 100 }, () => renew(0, 150));
-  expect((await answer([...faulty, renew(64, 150)])).at(-1)).toBe(200);
+  const requests = [...Array.from({ length: 500 }, (_, node) => renew(node, 150)), renew(500, 10)];
+  await serveRound();
+  expect([statuses.size, statuses.get(500)]).toEqual([17, 200]);
+
+  for (let node = 501; node < 600; node++)
+    requests.push(send(node, { method: 'GET', path: '/api/v1/pods?watch=true' }));
+  for (let round = 0; round < 15; round++) await serveRound();
+  await Promise.all(requests);
+  expect([200, 499, 599].map((node) => statuses.get(node))).toEqual([200, 503, 429]);
   await service.drain(clock, 1000);
   await bus.close();
 });

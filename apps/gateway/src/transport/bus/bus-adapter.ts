@@ -2,10 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { Controller, Inject, Module, UseFilters, UseGuards } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { Ctx, MessagePattern, type MicroserviceOptions, Payload } from '@nestjs/microservices';
-import { busHeartbeatLease, type Lease, toPeerNode } from '#api';
+import { toPeerNode } from '#api';
 import { type Bus, type EventMessage, type Payload as Message } from '#bus';
 import { BusServer } from '#bus/nest';
-import { badRequest, type Clock, decodeJson, encodeJson, serviceUnavailable, waitAtMost } from '#machinery';
+import { badRequest, type Clock, decodeJson, encodeJson, waitAtMost } from '#machinery';
 import { statusOf } from '../../api/api-server';
 import { anonymous } from '../../auth/authn/authenticator';
 import { type CacheFeed } from '../../core/cache/cache-feed';
@@ -15,8 +15,9 @@ import { type AuditTrail } from '../../core/request/request-audit';
 import { joinBatch } from '../../core/request/request-batch';
 import { readBusRequest } from './bus-request';
 import { ErrorFilter } from './error.filter';
+import { NodeRequestQueue } from './node-request-queue';
 import { toPeerReplay, wantsPeerView } from './peer-view';
-import { replay, ReplayBudget } from './replay';
+import { replay } from './replay';
 import { type BusRequestContext, type BusRequestOptions, OPTIONS, type Reply } from './request-context';
 import { SenderGuard } from './sender.guard';
 import { Senders } from './senders';
@@ -25,11 +26,6 @@ const subject = 'nestor.api.>';
 const queue = 'gateway';
 /** Shorter than the callers' timeout. */
 const replayWaitMs = 3000;
-/**
- * How many workers may renew their long Leases at a time. All of them renew more often while no node controller leads. Without a limit,
- * that load can keep a slow gateway from serving the controller's election.
- */
-const maximumRenewals = 64;
 
 export interface RunningBusServer {
   /** Stops accepting requests. Resolves when all requests sent before have been served, or after `graceMs`. */
@@ -41,13 +37,14 @@ export interface RunningBusServer {
 @UseGuards(SenderGuard)
 @UseFilters(ErrorFilter)
 class BusRequests {
-  private readonly replays = new ReplayBudget();
-  private readonly renewingNodes = new Set<string>();
+  private readonly nodeQueue: NodeRequestQueue;
 
   constructor(
     @Inject(OPTIONS) private readonly options: BusRequestOptions,
     private readonly senders: Senders,
-  ) {}
+  ) {
+    this.nodeQueue = new NodeRequestQueue(options.clock);
+  }
 
   @MessagePattern(subject)
   async handle(@Payload() payload: Message, @Ctx() context: BusRequestContext): Promise<Reply> {
@@ -72,9 +69,7 @@ class BusRequests {
         await audit.receive(request.user);
         request.audit = audit;
       }
-      if (request.query.has('watch') && request.user.groups.includes('system:nodes'))
-        this.replays.take(request.user.name, performance.now());
-      const result = await (renewsLongLease(request, payload) ? this.renew(request) : api.handle(request));
+      const result = await this.nodeQueue.run(request, payload, () => api.handle(request));
       const reply =
         result.type === 'watch'
           ? { status: 200, body: await replayWhenReached(result, request, feed) }
@@ -92,23 +87,6 @@ class BusRequests {
       finish(context.request, status);
     }
   }
-
-  /** Refuses with 503, because clients repeat a request after a 429. */
-  private async renew(request: ApiRequest): Promise<ApiResult> {
-    if (this.renewingNodes.size >= maximumRenewals)
-      throw serviceUnavailable('too many nodes are renewing their Leases');
-    this.renewingNodes.add(request.user.name);
-    try {
-      return await this.options.api.handle(request);
-    } finally {
-      this.renewingNodes.delete(request.user.name);
-    }
-  }
-}
-
-function renewsLongLease({ method, user }: ApiRequest, payload: Message): boolean {
-  if (method !== 'PUT' || !user.groups.includes('system:nodes')) return false;
-  return (payload as { body?: Lease }).body?.spec?.leaseDurationSeconds === busHeartbeatLease.durationSeconds;
 }
 
 @Module({})

@@ -37,7 +37,7 @@ export class BusService
     audit: AuditService,
     feed: CacheFeed,
   ) {
-    this.served = { api, metrics, audit, feed };
+    this.served = { api, clock, metrics, audit, feed };
   }
 
   async onModuleInit(): Promise<void> {

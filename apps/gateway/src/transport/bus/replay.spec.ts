@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { type ConfigMap, resources } from '#api';
 import { apiSubject, type EventMessage, eventSubject } from '#bus';
 import { type ObjectClient, createBusClient } from '#client';
@@ -6,7 +7,6 @@ import { systemClock } from '#machinery';
 import { groupsOf } from '#process';
 import { silentLogger } from '#telemetry';
 import { type Harness, startHarness } from '../../testing/harness';
-import { ReplayBudget } from './replay';
 
 describe('replays on the bus', () => {
   let harness: Harness;
@@ -105,27 +105,55 @@ describe('replays on the bus', () => {
     await expect(replay(path)).rejects.toMatchObject({ code });
   });
 
-  it('are refused to a node that requests too many, and still served to the others', async () => {
+  it('of a node that requests many do not delay other nodes or components', async () => {
     const { metadata } = await client.list(resources.services);
     const call = {
       method: 'GET',
       path: `/api/v1/services?watch=true&resourceVersion=${metadata.resourceVersion}`,
       userAgent: 'test/1',
     };
-    const countServed = async (user: string, requests: number): Promise<number> => {
-      const send = () => harness.bus.request(apiSubject(user), call, { deadlineMs: 60_000 });
-      const replies = (await Promise.all(Array.from({ length: requests }, send))) as { status: number }[];
-      expect(replies.filter(({ status }) => status !== 200 && status !== 429)).toEqual([]);
-      return replies.filter(({ status }) => status === 200).length;
+    const served: string[] = [];
+    const others = ['system:node:healthy', 'admin'];
+    const send = async (user: string): Promise<void> => {
+      const reply = await harness.bus.request(apiSubject(user), call, { deadlineMs: 60_000 });
+      if ((reply as { status: number }).status === 200) served.push(user);
     };
-    const now = jest.spyOn(performance, 'now').mockReturnValue(performance.now());
-    try {
-      expect(await countServed('system:node:faulty', 600)).toBe(20);
-      expect(await countServed('system:node:healthy', 7)).toBe(7);
-      expect(await countServed('admin', 30)).toBe(30);
-    } finally {
-      now.mockRestore();
-    }
+    await Promise.all([...Array<string>(600).fill('system:node:faulty'), ...others].map(send));
+    expect(served.slice(0, 50)).toEqual(expect.arrayContaining(others));
+  });
+
+  it('for one node are the same as those that exclude all other nodes', async () => {
+    const { metadata } = await client.list(resources.nodes);
+    const pods = '/api/v1/namespaces/default/pods';
+    await harness.call('POST', '/api/v1/namespaces/default/serviceaccounts', {
+      body: { metadata: { name: 'default' } },
+    });
+    const name = fc.constantFrom('a', 'b');
+    const call = fc
+      .tuple(name, name)
+      .chain(([pod, node]) =>
+        fc.constantFrom<[string, string, object?]>(
+          ['POST', '/api/v1/nodes', { metadata: { name: node } }],
+          ['DELETE', `/api/v1/nodes/${node}`],
+          ['POST', pods, { metadata: { name: pod }, spec: { containers: [{ name: 'main', image: 'image' }] } }],
+          ['POST', `${pods}/${pod}/binding`, { metadata: { name: pod }, target: { name: node } }],
+          ['DELETE', `${pods}/${pod}?gracePeriodSeconds=0`],
+        ),
+      );
+    const select = async (plural: string, selector: string) => {
+      const query = `watch=true&resourceVersion=${metadata.resourceVersion}&fieldSelector=${selector}`;
+      return (await replay(`/api/v1/${plural}?${query}`)).events;
+    };
+    const property = fc.asyncProperty(fc.array(call, { minLength: 5 }), async (calls) => {
+      for (const [method, path, body] of calls) await harness.call(method, path, { body });
+      // A list waits for the caches.
+      await client.list(resources.nodes);
+      expect(await select('nodes', 'metadata.name=a')).toEqual(await select('nodes', 'metadata.name!=b'));
+      expect(await select('pods', 'spec.nodeName=a')).toEqual(await select('pods', 'spec.nodeName!=b,spec.nodeName!='));
+      expect(await select('pods', 'spec.nodeName=')).toEqual(await select('pods', 'spec.nodeName!=a,spec.nodeName!=b'));
+    });
+    await fc.assert(property, { numRuns: 15 });
+    expect(await select('pods', 'spec.nodeName=')).not.toEqual([]);
   });
 
   it('require the permission to watch', async () => {
@@ -139,12 +167,4 @@ describe('replays on the bus', () => {
     const path = '/api/v1/configmaps?watch=true&resourceVersion=1';
     await expect(stranger.raw({ method: 'GET', path })).rejects.toMatchObject({ code: 403 });
   });
-});
-
-it('refuses the replays of nodes beyond 500 a second', () => {
-  const budget = new ReplayBudget();
-  for (const start of [5_000, 6_000]) {
-    for (let count = 0; count < 500; count++) budget.take(`node-${count % 25}`, start + count);
-    expect(() => budget.take('another', start + 999)).toThrow('too many nodes');
-  }
 });

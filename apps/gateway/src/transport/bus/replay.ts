@@ -1,5 +1,5 @@
 import { type EventMessage, type ObjectEvent } from '#bus';
-import { ApiError, type Status, badRequest, tooManyRequests } from '#machinery';
+import { ApiError, type Status, badRequest } from '#machinery';
 import { type WatchEvent, type WatchResult } from '../../core/request/api-result';
 import { VersionedObject } from '../../core/cache/versioned-object';
 import { publishedObject } from './published-object';
@@ -7,32 +7,6 @@ import { publishedObject } from './published-object';
 /** Events per response. The caller requests the rest with another replay. */
 const maximumEvents = 1000;
 const maximumBytes = 512 << 10;
-
-const nodeReplaysPerSecond = 500;
-/** Enough for all informers of a node. */
-const replaysPerNodeAndSecond = 20;
-
-/** Limits the replays of all nodes together, so that other requests are served when thousands of nodes reconnect. */
-export class ReplayBudget {
-  private second = 0;
-  private used = 0;
-  private readonly usedByNode = new Map<string, number>();
-
-  /** @throws TooManyRequests, after which informers back off. Refusals do not count, so one node cannot starve the others. */
-  take(node: string, nowMs: number): void {
-    const second = Math.floor(nowMs / 1000);
-    if (second !== this.second) {
-      this.second = second;
-      this.used = 0;
-      this.usedByNode.clear();
-    }
-    const own = this.usedByNode.get(node) ?? 0;
-    if (own >= replaysPerNodeAndSecond) throw tooManyRequests(`${node} requests too many replays, try again later`, 1);
-    if (this.used >= nodeReplaysPerSecond) throw tooManyRequests('too many nodes are catching up, try again later', 1);
-    this.used++;
-    this.usedByNode.set(node, own + 1);
-  }
-}
 
 /**
  * The events after revision `from`, as one interval. On the bus a watch request is served with this replay; later

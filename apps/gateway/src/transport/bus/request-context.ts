@@ -1,5 +1,6 @@
 import { type BaseRpcContext } from '@nestjs/microservices';
 import { type UserInfo } from '#kinds';
+import { type Clock } from '#machinery';
 import { type ApiServer } from '../../api/api-server';
 import { type AuditService } from '../../api/audit/audit.service';
 import { type CacheFeed } from '../../core/cache/cache-feed';
@@ -8,6 +9,7 @@ import { type ApiRequest } from '../../core/request/api-request';
 
 export interface BusRequestOptions {
   readonly api: ApiServer;
+  readonly clock: Clock;
   /** Groups of a component's user, besides `system:authenticated`. */
   readonly groupsOf: (user: string) => readonly string[];
   readonly metrics: GatewayMetrics;
