@@ -5,8 +5,8 @@
 //   BENCH_REAL_NODES       those of them with a real agent (20)
 //   BENCH_PODS             (30000)
 //   BENCH_PODS_PER_SECOND  (20)
-//   BENCH_LEASE_SECONDS    silence after which a node is NotReady (10). With more, the brokers ping every 10 s instead of every 2 s.
-//   BENCH_FAULT_SECONDS    time after each kill (75, since the node controller waits up to 50 s)
+//   BENCH_LEASE_SECONDS    silence after which a node is NotReady (10). With more, it is also the interval of pings, instead of 2 s.
+//   BENCH_FAULT_SECONDS    time after each kill (25 s more than the node controller waits, which is 50 s times NESTOR_TIMEOUT_FACTOR)
 //   BENCH_STORE            `nestor` or `etcd` (nestor)
 //   BENCH_LOG_DIR          if set, receives the logs of all processes
 import { ok } from 'node:assert';
@@ -30,7 +30,7 @@ const nodeCount = readCount('BENCH_NODES', 5000, realCount + 1);
 const thinCount = nodeCount - realCount;
 const podCount = readCount('BENCH_PODS', 30_000);
 const podsPerSecond = readCount('BENCH_PODS_PER_SECOND', 20);
-const faultSeconds = readCount('BENCH_FAULT_SECONDS', 75);
+const faultSeconds = readCount('BENCH_FAULT_SECONDS', 25 + 50 * readCount('NESTOR_TIMEOUT_FACTOR', 1));
 const leaseSeconds = readCount('BENCH_LEASE_SECONDS', 10, 10);
 ok(leaseSeconds < 40, 'BENCH_LEASE_SECONDS must be less than 40, or heartbeats do not go on the bus');
 const store = process.env.BENCH_STORE ?? 'nestor';
@@ -46,7 +46,7 @@ const cluster = await startProcesses({
   spareNodes: realNames,
   gateways: 2,
   brokers: 3,
-  pingSeconds: leaseSeconds > 10 ? 10 : undefined,
+  pingSeconds: leaseSeconds > 10 ? leaseSeconds : undefined,
   usesEtcd: store === 'etcd',
   settings: { CLUSTER_CIDR, NODE_LEASE_DURATION_SECONDS: String(leaseSeconds) },
 });

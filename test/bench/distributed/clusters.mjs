@@ -35,7 +35,7 @@ class Processes {
   run(name, [program, ...args], env = {}, channels = []) {
     const log = openSync(join(this.directory, `${name}.log`), 'a');
     const child = spawn(program, args, {
-      env: { PATH: process.env.PATH, ...env },
+      env: { PATH: process.env.PATH, NESTOR_TIMEOUT_FACTOR: process.env.NESTOR_TIMEOUT_FACTOR, ...env },
       stdio: ['ignore', log, log, ...channels],
     });
     this.children.set(name, child);

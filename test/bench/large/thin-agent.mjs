@@ -102,7 +102,11 @@ export class ThinAgent {
       (key) => new BusInformer(resources[key], '', { ...options, client: { raw: client.raw, list } }, monitor),
     );
     await Promise.all([this.pods, this.nodes, ...shared].map((informer) => informer.waitFor(0)));
-    this.pods.addHandler({ onAdd: (pod) => void this.#retry('starting a pod', () => this.#startPod(pod)) });
+    const start = (pod) => {
+      const ip = this.podCIDR.replace(/0\/24$/, 2 + (this.#podCount++ % 250));
+      void this.#retry('starting a pod', () => this.#startPod(pod, ip));
+    };
+    this.pods.addHandler({ onAdd: start });
     const restoreReadiness = ({ status }) => {
       if (status.conditions.some((one) => one.status === 'Unknown'))
         void this.#retry('reporting the status', () => this.#reportStatus());
@@ -147,9 +151,8 @@ export class ThinAgent {
     this.bus.publish(usageSubject(this.name), { node: this.name, machine: usage, containers });
   }
 
-  #startPod({ metadata, spec }) {
+  #startPod({ metadata, spec }, ip) {
     const now = formatTime(Date.now());
-    const ip = this.podCIDR.replace(/0\/24$/, 2 + (this.#podCount++ % 250));
     const running = { ready: true, started: true, restartCount: 0, state: { running: { startedAt: now } } };
     return this.#patchStatus(resources.pods, metadata, {
       phase: 'Running',

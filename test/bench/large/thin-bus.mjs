@@ -12,7 +12,7 @@ const { Semaphore } = load('libs/machinery');
 const RECONNECT_MS = 250;
 const CONNECT_MS = 10_000;
 /** The handshakes share a thread. Without a limit, each would take so long that the broker gave it up. */
-const handshakes = new Semaphore(16);
+const handshakes = new Semaphore(32);
 /** TLS sessions by broker. They shorten the set-up; a reconnect makes a full handshake, as a real agent does. */
 const sessions = new Map();
 /** Shared streams bring the same payloads to all connections. */

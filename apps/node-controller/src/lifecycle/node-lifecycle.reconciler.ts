@@ -27,6 +27,7 @@ import {
   hasReason,
   type KubernetesObject,
   keyOf,
+  scaleTimeout,
 } from '#machinery';
 import { type Registry } from '#telemetry';
 import { type NodeControllerConfig } from '../config';
@@ -56,6 +57,8 @@ const MASS_SILENCE_NODES = 10;
 @Reconciler({ for: resources.nodes, hasOwnWatch: true, name: 'node_lifecycle_controller' })
 export class NodeLifecycleReconciler implements Reconciler<Node> {
   private readonly graceMs: number;
+  /** The grace period of workers that fall silent together. Their TLS handshakes take longer with slow brokers. */
+  private readonly reconnectMs: number;
   private readonly census = new ZoneCensus();
   private readonly lastSeen = new Map<string, number>();
   private readonly awake: AwakeClock;
@@ -83,6 +86,7 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
   ) {
     this.awake = new AwakeClock(clock);
     this.graceMs = config.gracePeriodMs ?? DEFAULT_GRACE_MS;
+    this.reconnectMs = scaleTimeout(this.graceMs);
     this.metrics = new ZoneMetrics(registry, () => (this.term.aborted ? new Map() : this.census.zones));
     watches.handler(resources.nodes, {
       onAdd: (node) => this.census.set(node),
@@ -138,7 +142,7 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
     const silentFor = this.silence(name);
     const now = formatTime(this.clock.now());
     const ownGraceMs = this.graceOf(name);
-    const graceMs = silentFor >= ownGraceMs && this.isMassSilence(node) ? this.graceMs : ownGraceMs;
+    const graceMs = silentFor >= ownGraceMs && this.isMassSilence(node) ? this.reconnectMs : ownGraceMs;
     if (silentFor >= graceMs) {
       const conditions = unknownConditions(node, now);
       // The taints follow when the cache shows the new conditions.
@@ -223,7 +227,7 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
     if (this.census.size <= smallClusterNodes || !isLate(node)) return false;
     const now = this.awake.now();
     if (now >= this.patientUntil && this.nodes.list().filter(isLate).length > MASS_SILENCE_NODES)
-      this.patientUntil = now + this.graceMs;
+      this.patientUntil = now + this.reconnectMs;
     return now < this.patientUntil;
   }
 
