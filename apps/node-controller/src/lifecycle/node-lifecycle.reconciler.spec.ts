@@ -72,6 +72,9 @@ describe('node lifecycle', () => {
     { nodes: 30, silent: 20, seconds: 10, pauseMs: 0 },
     { nodes: 120, silent: 1, seconds: 10, pauseMs: 20_000 },
     { nodes: 120, silent: 40, seconds: 50, pauseMs: 20_000 },
+    // Further workers fall silent with them, and are back after seven seconds.
+    { nodes: 120, silent: 2, returning: 40, seconds: 50, pauseMs: 20_000 },
+    { nodes: 120, silent: 2, returning: 5, seconds: 10, pauseMs: 20_000 },
   ])('marks $silent of $nodes workers $seconds s after their last heartbeat on the bus', async (sizes) => {
     const bus = createInProcessBus({ clock: cluster.clock, random: () => 0 });
     const names = Array.from({ length: sizes.nodes }, (_, index) => `n${index}`);
@@ -90,7 +93,8 @@ describe('node lifecycle', () => {
       return names.filter((name) => condition(name, 'Ready') !== 'True');
     };
     expect(await beat(names, 15)).toEqual([]);
-    expect(await beat(names.slice(sizes.silent), sizes.seconds - 1)).toEqual([]);
+    await beat(names.slice(sizes.silent + (sizes.returning ?? 0)), 6);
+    expect(await beat(names.slice(sizes.silent), sizes.seconds - 7)).toEqual([]);
     expect(await beat(names.slice(sizes.silent), 1)).toEqual(names.slice(0, sizes.silent));
     const ask = () => bus.request(heartbeatSubject('receipt', 'system:node:n0'), {}, { deadlineMs: 1000 });
     expect(await ask()).toEqual({ pauseMs: sizes.pauseMs });

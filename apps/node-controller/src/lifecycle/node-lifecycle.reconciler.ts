@@ -66,6 +66,8 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
   private readonly evicted = new Map<string, { readonly node: string; readonly at: number }>();
   /** Until this time of the `AwakeClock`, workers have the full grace period. */
   private patientUntil = 0;
+  /** When each worker last sent a heartbeat after it had missed some, on the `AwakeClock`. */
+  private readonly returnedAt = new Map<string, number>();
   private isAnyReady = false;
   private readonly metrics: ZoneMetrics;
   /** The current term of leadership; aborted when this replica does not lead. */
@@ -122,6 +124,7 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
     this.term = signal;
     this.awake.run(signal);
     this.lastSeen.clear();
+    this.returnedAt.clear();
     this.evicted.clear();
     this.registered.clear();
     if (this.config.bus === undefined) return;
@@ -129,7 +132,9 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
       isLargeCluster: () => this.census.size > smallClusterNodes,
       onHeartbeat: (name) => {
         if (!this.lastSeen.has(name)) return;
-        if (this.silence(name) >= this.graceOf(name)) this.watches.queue.add(name);
+        const [silentFor, graceMs] = [this.silence(name), this.graceOf(name)];
+        if (silentFor >= graceMs) this.watches.queue.add(name);
+        if (silentFor > graceMs / 2) this.returnedAt.set(name, this.awake.now());
         this.sawLife(name);
       },
     });
@@ -162,6 +167,7 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
   gone(name: string): void {
     this.reportMembership(name, undefined);
     this.lastSeen.delete(name);
+    this.returnedAt.delete(name);
   }
 
   /** Records an event when a node joins or leaves. As upstream, all nodes join again at the start of a term. */
@@ -216,7 +222,10 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
     return Math.min(seconds * 1000, this.graceMs);
   }
 
-  /** Whether this silent node is one of many. That lasts for a grace period, since the last workers to reconnect are few. */
+  /**
+   * Whether this silent node is one of many. The last workers to reconnect are few, so workers that have returned during this node's
+   * silence count too, and a positive result lasts for a grace period.
+   */
   private isMassSilence(node: Stored<Node>): boolean {
     const isLate = (one: Stored<Node>): boolean => {
       const { name } = one.metadata;
@@ -226,7 +235,10 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
     };
     if (this.census.size <= smallClusterNodes || !isLate(node)) return false;
     const now = this.awake.now();
-    if (now >= this.patientUntil && this.nodes.list().filter(isLate).length > MASS_SILENCE_NODES)
+    const silentSince = now - this.silence(node.metadata.name);
+    const wasLate = (one: Stored<Node>): boolean =>
+      isLate(one) || (this.returnedAt.get(one.metadata.name) ?? -Infinity) > silentSince;
+    if (now >= this.patientUntil && this.nodes.list().filter(wasLate).length > MASS_SILENCE_NODES)
       this.patientUntil = now + this.reconnectMs;
     return now < this.patientUntil;
   }
