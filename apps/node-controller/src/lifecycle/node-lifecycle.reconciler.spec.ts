@@ -93,7 +93,7 @@ describe('node lifecycle', () => {
       return names.filter((name) => condition(name, 'Ready') !== 'True');
     };
     expect(await beat(names, 15)).toEqual([]);
-    await beat(names.slice(sizes.silent + (sizes.returning ?? 0)), 6);
+    expect(await beat(names.slice(sizes.silent + (sizes.returning ?? 0)), 6)).toEqual([]);
     expect(await beat(names.slice(sizes.silent), sizes.seconds - 7)).toEqual([]);
     expect(await beat(names.slice(sizes.silent), 1)).toEqual(names.slice(0, sizes.silent));
     const ask = () => bus.request(heartbeatSubject('receipt', 'system:node:n0'), {}, { deadlineMs: 1000 });

@@ -57,7 +57,7 @@ const MASS_SILENCE_NODES = 10;
 @Reconciler({ for: resources.nodes, hasOwnWatch: true, name: 'node_lifecycle_controller' })
 export class NodeLifecycleReconciler implements Reconciler<Node> {
   private readonly graceMs: number;
-  /** The grace period of workers that fall silent together. Their TLS handshakes take longer with slow brokers. */
+  /** The grace period when many workers must reconnect at once. It is scaled, because a slow broker needs longer for their TLS handshakes. */
   private readonly reconnectMs: number;
   private readonly census = new ZoneCensus();
   private readonly lastSeen = new Map<string, number>();
@@ -223,8 +223,8 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
   }
 
   /**
-   * Whether this silent node is one of many. The last workers to reconnect are few, so workers that have returned during this node's
-   * silence count too, and a positive result lasts for a grace period.
+   * Whether many workers have missed heartbeats together with this node, as after the loss of a broker. Workers that have already
+   * reconnected count too, or the slowest worker would look like a single dead machine. The result stays true for `reconnectMs`.
    */
   private isMassSilence(node: Stored<Node>): boolean {
     const isLate = (one: Stored<Node>): boolean => {

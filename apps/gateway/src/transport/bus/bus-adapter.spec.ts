@@ -59,6 +59,13 @@ test('queues long Leases and replays, refuses them before their callers give up,
   for (let round = 0; round < 15; round++) await serveRound();
   await Promise.all(requests);
   expect([200, 499, 599].map((node) => statuses.get(node))).toEqual([200, 503, 429]);
+
+  // One node that floods the queue delays the renewal of another node by one round at most.
+  const flood = [...Array.from({ length: 100 }, () => renew(0, 150)), renew(600, 150)];
+  for (let round = 0; round < 2; round++) await serveRound();
+  expect(statuses.get(600)).toBe(200);
+  for (let round = 0; round < 6; round++) await serveRound();
+  await Promise.all(flood);
   await service.drain(clock, 1000);
   await bus.close();
 });

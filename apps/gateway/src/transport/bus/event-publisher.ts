@@ -64,7 +64,7 @@ interface Stream {
   prev: number;
 }
 
-/** How far a stream has been published: up to `rev`, with no event after `prev`. */
+/** A stream has been published up to the store revision `rev`, and had no event between the revisions `prev` and `rev`. */
 type StreamPosition = Pick<EventMessage, 'prev' | 'rev'>;
 
 /**
@@ -139,7 +139,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
     }
   }
 
-  /** If this gateway leads again before another has published, it continues without a gap, which would make every informer request a replay. */
+  /** Lets this gateway resume its streams if it regains the Lease. Otherwise every informer would see a gap and request a replay. */
   private rememberPositions(): void {
     const ofNodes = [...this.nodeStreams.values()].flatMap((byNode) => [...byNode.values()]);
     this.heard.clear();
@@ -164,7 +164,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
     this.followTable();
     this.followNodes();
     for (const [resource, byNode] of this.nodeStreams) {
-      // One pass over the history. A pass for each of thousands of nodes would outlast the publisher's Lease.
+      // Group the cached events by node once. Searching them for each node would block the gateway until its Lease expires.
       const history = new Map<string, CacheEvent[]>();
       for (const event of resource.cache.eventsAfter(resource.cache.oldestRevision) ?? [])
         appendTo(history, nodeOf(resource, event.object.object), event);
@@ -238,7 +238,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
     return { subject, prev: this.findPosition(subject).prev };
   }
 
-  /** Where the last publisher has left the stream. The caches' revision, if that is earlier or the position is unknown. */
+  /** The position at which the previous publisher stopped. The revision of this gateway's caches is its upper limit, and its default. */
   private findPosition(subject: string): StreamPosition {
     const { revision } = this.feed;
     const own = this.heard.get(subject);

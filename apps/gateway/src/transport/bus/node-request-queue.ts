@@ -14,8 +14,10 @@ const replayRefusal = tooManyRequests('too many nodes are catching up, try again
 const renewalRefusal = serviceUnavailable('too many nodes are renewing their Leases');
 
 /**
- * Queues the requests that thousands of nodes send together after a failure: replays, and renewals of long Leases. Only a few are
- * served at a time, with nodes taking turns, so that elections and users' requests get through however slow the gateway is.
+ * Queues the requests that thousands of nodes send together after a failure: replays of missed watch events, and Lease renewals of
+ * workers that send their heartbeats on the bus.
+ *
+ * Only a few are served at a time, with nodes taking turns, so that elections and users' requests get through however slow the gateway is.
  * A node that waits here sends no retries, which would cost the gateway almost as much as serving it.
  */
 export class NodeRequestQueue {
@@ -25,7 +27,10 @@ export class NodeRequestQueue {
     this.window = new WriteWindow(clock, concurrency);
   }
 
-  /** Calls `serve` at once for all other requests. @throws TooManyRequests or ServiceUnavailable after too long a wait */
+  /**
+   * Calls `serve` when the node's turn has come, or at once if the request is not of a kind that is queued.
+   * @throws TooManyRequests or ServiceUnavailable if the request has waited for more than `longestWaitSeconds`
+   */
   run<T>(request: ApiRequest, payload: Payload, serve: () => Promise<T>): Promise<T> {
     if (!request.user.groups.includes('system:nodes')) return serve();
     const isReplay = request.query.has('watch');
@@ -33,7 +38,7 @@ export class NodeRequestQueue {
     const deadline = this.clock.monotonic() + longestWaitSeconds * 1000;
     return this.window.run(request.user.name, async () => {
       if (this.clock.monotonic() > deadline) throw isReplay ? replayRefusal : renewalRefusal;
-      // A replay needs no I/O. Without this wait, the whole queue would be served before the gateway reads its sockets again.
+      // Yield to the event loop. Replays are served from memory, so the whole queue would otherwise run before any new request is read.
       await joinBatch();
       return serve();
     });

@@ -113,13 +113,20 @@ describe('replays on the bus', () => {
       userAgent: 'test/1',
     };
     const served: string[] = [];
-    const others = ['system:node:healthy', 'admin'];
+    const others = [...Array<string>(30).fill('admin'), ...Array<string>(7).fill('system:node:healthy')];
     const send = async (user: string): Promise<void> => {
       const reply = await harness.bus.request(apiSubject(user), call, { deadlineMs: 60_000 });
-      if ((reply as { status: number }).status === 200) served.push(user);
+      const { status } = reply as { status: number };
+      expect([200, 429]).toContain(status);
+      if (status === 200) served.push(user);
     };
     await Promise.all([...Array<string>(600).fill('system:node:faulty'), ...others].map(send));
-    expect(served.slice(0, 50)).toEqual(expect.arrayContaining(others));
+    expect(
+      served
+        .slice(0, 85)
+        .filter((user) => others.includes(user))
+        .sort(),
+    ).toEqual(others);
   });
 
   it('for one node are the same as those that exclude all other nodes', async () => {
@@ -146,7 +153,7 @@ describe('replays on the bus', () => {
     };
     const property = fc.asyncProperty(fc.array(call, { minLength: 5 }), async (calls) => {
       for (const [method, path, body] of calls) await harness.call(method, path, { body });
-      // A list waits for the caches.
+      // A list returns only when the watch caches have all earlier writes, so both replays see the same events.
       await client.list(resources.nodes);
       expect(await select('nodes', 'metadata.name=a')).toEqual(await select('nodes', 'metadata.name!=b'));
       expect(await select('pods', 'spec.nodeName=a')).toEqual(await select('pods', 'spec.nodeName!=b,spec.nodeName!='));
