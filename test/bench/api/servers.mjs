@@ -53,7 +53,8 @@ function processes({ server, agent }) {
 /**
  * kube-apiserver with etcd.
  * @param program path of kube-apiserver
- * @param clients programs in its folder that also run, as the administrator, with their flags
+ * @param clients programs in its folder that also run, with their flags. Each has its own user, because API Priority and Fairness
+ * does not limit the administrator.
  */
 export async function startUpstream(program, clients = {}) {
   const home = mkdtempSync(join(tmpdir(), 'nestor-bench-'));
@@ -67,6 +68,7 @@ export async function startUpstream(program, clients = {}) {
   const key = file('service-accounts.key', privateKey.export({ type: 'pkcs8', format: 'pem' }));
   const { ca, certificatePem, keyPem } = await loopbackCertificate();
   const token = randomBytes(16).toString('hex');
+  const clientTokens = Object.keys(clients).map((name) => `${token}-${name},system:${name},${name}\n`);
   const etcd = {
     'data-dir': join(home, 'etcd'),
     'log-level': 'error',
@@ -83,7 +85,7 @@ export async function startUpstream(program, clients = {}) {
     'secure-port': port,
     'tls-cert-file': file('server.crt', certificatePem),
     'tls-private-key-file': file('server.key', keyPem),
-    'token-auth-file': file('tokens', `${token},admin,admin,system:masters\n`),
+    'token-auth-file': file('tokens', `${token},admin,admin,system:masters\n${clientTokens.join('')}`),
     'authorization-mode': 'Node,RBAC',
     'service-cluster-ip-range': '10.96.0.0/16',
     'service-account-issuer': 'https://kubernetes.default.svc',
@@ -134,12 +136,12 @@ export async function startUpstream(program, clients = {}) {
   }
   const config = {
     clusters: [{ name: 'bench', cluster: { server: url, 'certificate-authority': file('ca.crt', ca) } }],
-    users: [{ name: 'bench', user: { token } }],
     contexts: [{ name: 'bench', context: { cluster: 'bench', user: 'bench' } }],
     'current-context': 'bench',
   };
-  const kubeconfig = file('kubeconfig', JSON.stringify(config));
   for (const [name, flags] of Object.entries(clients)) {
+    const users = [{ name: 'bench', user: { token: `${token}-${name}` } }];
+    const kubeconfig = file(`${name}.conf`, JSON.stringify({ ...config, users }));
     start(join(dirname(program), name), { kubeconfig, 'secure-port': 0, ...flags });
   }
   return server;

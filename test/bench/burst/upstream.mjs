@@ -5,10 +5,19 @@ import { startUpstream } from '../api/servers.mjs';
 import { cpuMilliseconds, residentMegabytes } from '../process-usage.mjs';
 
 const unlimited = { 'kube-api-qps': 100_000, 'kube-api-burst': 100_000, 'leader-elect': false };
+const controllerManager = {
+  ...unlimited,
+  'use-service-account-credentials': true,
+  // On few cores, the burst can delay heartbeats beyond the default. Simulated nodes and their pods would never become ready again.
+  'node-monitor-grace-period': '1h',
+};
 
 /** @param program path of kube-apiserver, beside kube-controller-manager and kube-scheduler */
 export async function startControlPlane(program, nodes) {
-  const server = await startUpstream(program, { 'kube-controller-manager': unlimited, 'kube-scheduler': unlimited });
+  const server = await startUpstream(program, {
+    'kube-controller-manager': controllerManager,
+    'kube-scheduler': unlimited,
+  });
   // In a process of their own, so that they do not delay the client whose writes are timed.
   const child = fork(new URL('simulated-nodes.mjs', import.meta.url));
   const exit = once(child, 'exit');
