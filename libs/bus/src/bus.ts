@@ -71,7 +71,7 @@ export interface Bus {
    * `close` are still handled; they have all arrived when a subsequent `flush` resolves.
    */
   serve(subject: string, queue: string, handler: (message: Message) => Promise<Payload>): BusSubscription;
-  /** Resolves when all messages published before have left this process. */
+  /** Resolves when all messages published before have left this process, or were dropped with a lost connection. */
   flush(): Promise<void>;
   close(): Promise<void>;
 }

@@ -328,7 +328,11 @@ class NatsBus implements Bus {
   };
 
   async flush(): Promise<void> {
-    if (this.isConnected && !this.connection.isClosed()) await this.connection.flush();
+    if (!this.isConnected || this.connection.isClosed()) return;
+    await this.connection.flush().catch((error: unknown) => {
+      // `followStatus` logs the lost connection.
+      if (codes[(error as NatsError).code] !== 'disconnected') throw error;
+    });
   }
 
   async close(): Promise<void> {

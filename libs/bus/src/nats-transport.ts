@@ -1,5 +1,6 @@
 import { createConnection, type Socket } from 'node:net';
 import { type ConnectionOptions, type NatsConnection } from 'nats';
+import { Servers } from 'nats/lib/nats-base-client/servers';
 import { NatsConnectionImpl, setTransportFactory } from 'nats/lib/src/nats-base-client';
 import { nodeResolveHost, NodeTransport } from 'nats/lib/src/node_transport';
 
@@ -42,6 +43,16 @@ class AbortableTransport extends NodeTransport {
     else this.socket.destroy();
   }
 }
+
+// The client spaces its attempts to connect by the wall clock. After a step back of that clock, it would wait for as long as the step. It has no
+// hook that covers the first connection.
+// oxlint-disable-next-line typescript/unbound-method -- it is called with `this` below
+const { selectServer } = Servers.prototype;
+Servers.prototype.selectServer = function (this: Servers): ReturnType<typeof selectServer> {
+  const server = selectServer.call(this);
+  if (server !== undefined) server.lastConnect = Math.min(server.lastConnect, Date.now());
+  return server;
+};
 
 /** Sets the servers that the client tries, in this order, after it has lost its connection. The client has no public method for that. */
 export function replaceServers(connection: NatsConnection, urls: readonly string[]): void {
