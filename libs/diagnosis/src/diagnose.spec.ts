@@ -252,6 +252,18 @@ it.each([
   expect(idsIn([ready])).toEqual(ids);
 });
 
+it.each([
+  ['False', undefined, ['pod-range-used-up']],
+  ['False', '10.244.1.0/24', ['node-not-ready']],
+  ['Unknown', undefined, ['node-not-ready']],
+  ['True', undefined, []],
+])('judges a node that was refused a pod CIDR, with Ready=%s and the pod CIDR %s', (status, podCIDR, ids) => {
+  const refused = { ...node(status), spec: { podCIDR } };
+  const involvedObject = { kind: 'Node', name: refused.metadata?.name };
+  const refusal = { ...event('CIDRNotAvailable', 'no block is left'), type: 'Normal', involvedObject };
+  expect(idsIn([refused, refusal])).toEqual(ids);
+});
+
 describe('a pod that is still there after its grace period', () => {
   const claim = { name: 'data', persistentVolumeClaim: { claimName: 'data' } };
 

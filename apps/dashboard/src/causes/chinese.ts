@@ -22,6 +22,10 @@ export const chinese: Catalogue = {
       summary: '节点未就绪。其上的 Pod 可能无法工作，也不会有新的 Pod 调度到此节点。',
       nextStep: '请检查该机器、kubelet 和容器运行时是否在运行，以及能否访问 API 服务器。',
     },
+    'pod-range-used-up': {
+      summary: '节点未就绪，因为集群的 Pod 地址范围已没有可分配给它的网段。',
+      nextStep: '请删除不再需要的节点，或创建 Pod 地址范围更大的集群。',
+    },
     'node-pressure': {
       summary: '节点报告 {condition}。它会驱逐 Pod 并拒绝新的 Pod。',
       nextStep: '请释放节点上的该项资源，或为其 Pod 设置请求和限制。',

@@ -8,6 +8,7 @@ import { causePrefix } from './ledger';
 const limits = { limitMs: 60_000, maxOutput: 32 << 20 };
 const reportedByStatus: readonly CauseId[] = [
   'node-not-ready',
+  'pod-range-used-up',
   'node-pressure',
   'node-host-failing',
   'claim-beyond-size',

@@ -1,6 +1,6 @@
 import { findCondition } from '#machinery';
 import { refOf } from '../cause';
-import { type Context, type Finding, finding, fromCondition } from '../finding';
+import { type Context, type Finding, finding, fromCondition, quote } from '../finding';
 
 /** A new node is not ready until its network plugin runs. */
 const joiningSeconds = 60;
@@ -10,7 +10,11 @@ export function* nodeFindings({ view }: Context): Iterable<Finding> {
     const ready = findCondition(node.status, 'Ready');
     const isNew = !view.isOlderThan(node.metadata?.creationTimestamp, joiningSeconds);
     if (ready?.status !== 'True') {
-      if (!isNew || ready?.status === 'Unknown') yield finding('node-not-ready', refOf(node), {}, fromCondition(ready));
+      const [refusal] = node.spec?.podCIDR ? [] : view.eventsOf(node, 'CIDRNotAvailable');
+      if (refusal !== undefined && ready?.status !== 'Unknown')
+        yield finding('pod-range-used-up', refOf(node), {}, { evidence: quote('event', refusal.message) });
+      else if (!isNew || ready?.status === 'Unknown')
+        yield finding('node-not-ready', refOf(node), {}, fromCondition(ready));
       continue;
     }
     for (const condition of node.status?.conditions ?? []) {

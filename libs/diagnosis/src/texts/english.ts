@@ -24,6 +24,10 @@ export const englishCauses = {
     summary: 'The node is not ready. Its pods may not work, and it gets no new ones.',
     nextStep: 'Check that the machine, its kubelet and its container runtime run, and reach the API server.',
   },
+  'pod-range-used-up': {
+    summary: "The node is not ready, because the cluster's address range for pods has no block left for it.",
+    nextStep: 'Delete a node that you no longer need, or create a cluster with a larger range for pods.',
+  },
   'node-pressure': {
     summary: 'The node reports {condition}. It evicts pods and refuses new ones.',
     nextStep: 'Free that resource on the node, or set requests and limits on its pods.',
