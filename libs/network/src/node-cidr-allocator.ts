@@ -24,8 +24,11 @@ export class NodeCidrAllocator {
     if (cluster === undefined) throw new RangeError(`not a CIDR: ${JSON.stringify(clusterCidr)}`);
     this.cluster = cluster;
     this.prefix = prefix ?? (cluster.family === 'IPv4' ? 24 : 64);
-    if (this.prefix < cluster.prefix || this.prefix > widthOf(cluster.family) || this.prefix - cluster.prefix > 16) {
-      throw new RangeError(`a node's block cannot be /${this.prefix} in ${clusterCidr}`);
+    const longest = Math.min(widthOf(cluster.family), cluster.prefix + 16);
+    if (this.prefix < cluster.prefix || this.prefix > longest) {
+      throw new RangeError(
+        `a node's block cannot be /${this.prefix} in ${clusterCidr}, only /${cluster.prefix} to /${longest}`,
+      );
     }
     this.count = 2 ** (this.prefix - cluster.prefix);
   }

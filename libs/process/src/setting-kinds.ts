@@ -76,7 +76,7 @@ export const parsers: { readonly [K in keyof Kinds]: Parser<Kinds[K]> } = {
   cidr: (text) => {
     const [address = '', prefix = '', ...rest] = text.split('/');
     const isNetwork = isIpv4(address) && /^\d{1,2}$/.test(prefix) && Number(prefix) <= 32 && rest.length === 0;
-    return isNetwork ? text : refuse('it must be an IPv4 network like 10.96.0.0/16');
+    return isNetwork ? text : refuse('it must be an IPv4 network like 10.128.0.0/16');
   },
   cidrs: (text, setting) => {
     const [ipv4 = '', ipv6, ...rest] = text.split(',').map((entry) => entry.trim());

@@ -215,7 +215,7 @@ class Composition {
     const excess = this.nodeNames.length - maxNodes;
     if (excess <= 0) return;
     this.notes.push(
-      `${excess} nodes stay NotReady: the addresses of this cluster, ${clusterCidr}, are enough for ${maxNodes}. A new data directory gets a range that fits.`,
+      `${excess} ${excess === 1 ? 'node stays' : 'nodes stay'} NotReady: the addresses of this cluster, ${clusterCidr}, are enough for ${maxNodes}. A new data directory gets a range that fits.`,
     );
   }
 

@@ -1,4 +1,6 @@
+import { errorMessage } from '#machinery';
 import { NodeCidrAllocator } from '#network';
+import { SettingsError } from '#process';
 import { type NodeControllerConfig } from '../config';
 
 /** The blocks of pod addresses that nodes have: one of each IP family of the cluster. */
@@ -7,7 +9,14 @@ export class NodeBlocks {
   private readonly byNode = new Map<string, readonly string[]>();
 
   constructor({ clusterCidrs, nodeCidrMaskSizes = [] }: NodeControllerConfig) {
-    this.allocators = clusterCidrs.map((cidr, index) => new NodeCidrAllocator(cidr, nodeCidrMaskSizes[index]));
+    this.allocators = clusterCidrs.map((cidr, index) => {
+      try {
+        return new NodeCidrAllocator(cidr, nodeCidrMaskSizes[index]);
+      } catch (error) {
+        const setting = index === 0 ? 'NODE_CIDR_MASK_SIZE' : 'NODE_CIDR_MASK_SIZE_IPV6';
+        throw new SettingsError([`${setting} does not fit CLUSTER_CIDR: ${errorMessage(error)}`]);
+      }
+    });
   }
 
   of(node: string): readonly string[] | undefined {
