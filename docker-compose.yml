@@ -39,6 +39,7 @@ x-service: &service
 x-component-environment: &component
   HEALTH_ADDRESS: 127.0.0.1:8080
   LOG_LEVEL: ${NESTOR_LOG_LEVEL:-info}
+  NESTOR_TIMEOUT_FACTOR: ${NESTOR_TIMEOUT_FACTOR:-}
   NATS_URL: tls://nats:4222,tls://nats-1:4222,tls://nats-2:4222
   API_SERVERS: https://gateway-0:6443,https://gateway-1:6443
   TLS_CA_FILE: /run/identity/ca.crt
@@ -78,6 +79,7 @@ x-store: &store
 x-store-environment: &store-environment
   HEALTH_ADDRESS: 127.0.0.1:8080
   LOG_LEVEL: ${NESTOR_LOG_LEVEL:-info}
+  NESTOR_TIMEOUT_FACTOR: ${NESTOR_TIMEOUT_FACTOR:-}
   LISTEN_ADDRESS: 0.0.0.0:2379
   STORE_DATA_DIR: /var/lib/nestor/store
   # For the largest objects that the API accepts.
@@ -101,6 +103,7 @@ x-gateway: &gateway
   environment:
     HEALTH_ADDRESS: 127.0.0.1:8080
     LOG_LEVEL: ${NESTOR_LOG_LEVEL:-info}
+    NESTOR_TIMEOUT_FACTOR: ${NESTOR_TIMEOUT_FACTOR:-}
     LISTEN_ADDRESS: 0.0.0.0:6443
     SERVICE_CIDR: ${NESTOR_SERVICE_CIDR:-10.96.0.0/16}
     # Gives the load balancer time to notice that /readyz fails.
@@ -158,10 +161,12 @@ x-agent: &agent
 
 x-agent-environment: &agent-environment
   LOG_LEVEL: ${NESTOR_LOG_LEVEL:-info}
+  NESTOR_TIMEOUT_FACTOR: ${NESTOR_TIMEOUT_FACTOR:-}
   CLUSTER_NAME: ${NESTOR_CLUSTER_NAME:-compose}
   CLUSTER_CIDR: ${NESTOR_POD_CIDR:-10.244.0.0/16}
   SERVICE_CIDR: ${NESTOR_SERVICE_CIDR:-10.96.0.0/16}
   CLUSTER_DNS: ${NESTOR_DNS_IP:-10.96.0.10}
+  NODE_LEASE_DURATION_SECONDS: ${NODE_LEASE_DURATION_SECONDS:-}
   # The root directory of the host's first process.
   HOST_ROOT: /proc/1/root
   # On the host's network the other services are reached through their published ports.
@@ -188,6 +193,8 @@ services:
     restart: 'no'
     network_mode: none
     volumes: ['${NESTOR_HOME:-./.nestor-compose}:/pki']
+    environment:
+      NESTOR_TIMEOUT_FACTOR: ${NESTOR_TIMEOUT_FACTOR:-}
     command:
       - bin/nestor
       - pki
@@ -408,6 +415,7 @@ services:
     environment:
       <<: *component
       CLUSTER_CIDR: ${NESTOR_POD_CIDR:-10.244.0.0/16}
+      NODE_CIDR_MASK_SIZE: ${NODE_CIDR_MASK_SIZE:-}
       SIGNING_KEY_FILE: /run/identity/ca.key
 
   dns:

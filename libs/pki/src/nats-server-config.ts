@@ -22,6 +22,8 @@ export interface NatsMesh {
    * until the brokers notice that a machine is gone, which takes `nats-server` 2.9 up to a quarter of an hour.
    */
   readonly hasLocalGateways?: boolean;
+  /** Replaces the value of `ping_interval`, in the syntax of NATS. */
+  readonly pingInterval?: string;
 }
 
 export interface NatsServerConfig {
@@ -70,12 +72,13 @@ function tlsBlock({ certificateFile, keyFile, caFile }: TlsFiles): string {
 }
 
 /** `no_advertise`: clients learn the brokers from the gateways. A broker would name all addresses of its machine, bridges too. */
-function meshBlock(host: string, { name = 'nestor', port, hosts, tls, hasLocalGateways = false }: NatsMesh): string {
+function meshBlock(host: string, mesh: NatsMesh): string {
+  const { name = 'nestor', port, hosts, tls, hasLocalGateways = false } = mesh;
   const routes = hosts.map((other) => `nats://${other.includes(':') ? `[${other}]` : other}:${port}`);
   const requests = '{ deny: ["nestor.api.>"] }';
   const permissions = hasLocalGateways ? `  permissions: { import: ${requests}, export: ${requests} }\n` : '';
   // Frequent pings reveal a lost route. A single broker has none.
-  return `ping_interval: "${hosts.length === 0 ? 10 : 2}s"
+  return `ping_interval: ${mesh.pingInterval ?? quoted(hosts.length === 0 ? '10s' : '2s')}
 ping_max: ${scaleTimeout(3)}
 write_deadline: "5s"
 cluster: {

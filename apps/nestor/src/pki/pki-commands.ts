@@ -26,7 +26,7 @@ export function addPkiCommands(pki: Command): void {
     .option('--owner <id>', 'user and group ID that own the folders of the components', integer(0, 2 ** 31))
     .addHelpText(
       'after',
-      '\nRun it again to renew certificates that are about to expire. Running components load the new ones within a minute.\nOptions that you leave out keep their values. Only --nats-mount, --nats-port and --nats-route rewrite nats.conf.',
+      '\nRun it again to renew certificates that are about to expire. Running components load the new ones within a minute.\nOptions that you leave out keep their values. Only --nats-mount, --nats-port and --nats-route rewrite nats.conf,\nwhich discards your edits except for the ping_interval of a mesh.',
     )
     .action(lazyCommand(async () => (await import('./pki-init.js')).createKeys));
   pki

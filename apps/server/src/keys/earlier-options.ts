@@ -19,6 +19,8 @@ export interface EarlierOptions {
   readonly clusterDomain?: string;
   readonly natsMount?: string;
   readonly natsPort?: number;
+  /** Has no flag: the administrators of large clusters edit it in `nats.conf`. */
+  readonly natsPingInterval?: string;
   readonly hasNatsConfig?: boolean;
   readonly owner?: number;
 }
@@ -80,6 +82,7 @@ function natsOptionsOf(config: string | undefined): EarlierOptions {
   return {
     hasNatsConfig: true,
     natsPort: port === undefined ? undefined : Number(port),
+    natsPingInterval: /^ping_interval *[:=] *(.+)$/m.exec(config)?.[1],
     natsMount: /cert_file: "(.*)\/tls\.crt"/.exec(config)?.[1],
     natsRoute: [...config.matchAll(/nats(?:-route)?:\/\/\[?([\w.:-]+?)\]?:\d+(?![\w.:\]])/g)].map(([, host]) => host!),
   };

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '#machinery';
@@ -42,6 +42,13 @@ it('nestor pki init renews with the names, members and NATS configuration of the
 
   await initPki({ directory, natsPort: 4444 });
   expect(read('nats/nats.conf')).toBe(generated.replace(':4333', ':4444'));
+});
+
+it('nestor pki init keeps an edited ping interval when it rewrites the NATS configuration', async () => {
+  await initPki({ directory, natsRoute: ['one', 'two'] });
+  writeFileSync(join(directory, 'nats/nats.conf'), read('nats/nats.conf').replace('"2s"', '"30s"'));
+  await initPki({ directory, natsRoute: ['one', 'three'] });
+  expect(read('nats/nats.conf')).toMatch(/ping_interval: "30s".*three:6222/s);
 });
 
 it('neighbouring phases of a rotation trust each other, and the last does not trust the first', async () => {

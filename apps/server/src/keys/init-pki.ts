@@ -5,7 +5,7 @@ import { ensureDeploymentPki } from './deployment-pki';
 import { type EarlierOptions, readEarlierOptions } from './earlier-options';
 
 /** An absent option keeps the value of the previous run. */
-interface PkiInitOptions extends Omit<EarlierOptions, 'serviceAddress' | 'hasNatsConfig'> {
+interface PkiInitOptions extends Omit<EarlierOptions, 'serviceAddress' | 'hasNatsConfig' | 'natsPingInterval'> {
   readonly directory: string;
   readonly serviceCidr?: string;
 }
@@ -20,13 +20,14 @@ export async function initPki(given: PkiInitOptions): Promise<readonly string[]>
   const options = { ...earlier, ...given };
   const { gatewayHost = [], natsHost = [], natsRoute = [], serviceCidr } = options;
   const changesNats = [given.natsMount, given.natsPort, given.natsRoute].some((value) => value !== undefined);
+  const natsMesh = { port: serverPorts.natsRoutes, hosts: natsRoute, pingInterval: earlier.natsPingInterval };
   return ensureDeploymentPki({
     directory,
     gatewayHosts: gatewayHost,
     storeHosts: options.storeHost ?? [],
     storeMembers: options.storeMember ?? [],
     natsHosts: [...natsHost, ...natsRoute],
-    ...(natsRoute.length === 0 ? {} : { natsMesh: { port: serverPorts.natsRoutes, hosts: natsRoute } }),
+    ...(natsRoute.length === 0 ? {} : { natsMesh }),
     nodes: [...new Set([...(earlier.node ?? []), ...(given.node ?? [])])],
     server: given.server ?? serverOf(earlier.server, given.gatewayHost),
     serviceAddress: serviceCidr
