@@ -47,6 +47,17 @@ function undoRecordsOf({ inode }) {
   return fs.readdirSync(undoDirectory).filter((name) => name.startsWith(`${inode}-`));
 }
 
+/** Removes the undo record of a durable write, and the records of earlier writes that it has overwritten, such as a failed attempt. */
+function markDurable(file, undoRecord, start, end) {
+  fs.rmSync(undoRecord, { force: true });
+  const records = undoRecordsOf(file).map((name) => path.join(undoDirectory, name));
+  for (const earlier of records.filter((record) => record < undoRecord)) {
+    // A record is empty if the member was killed while it wrote it.
+    const { position, length } = JSON.parse(fs.readFileSync(earlier, 'utf8') || '{}');
+    if (length > 0 && position >= start && position + length <= end) fs.rmSync(earlier);
+  }
+}
+
 /** Replaces a function of `fs`, and keeps its `util.promisify` properties. */
 function replace(name, replacement) {
   const original = fs[name];
@@ -81,7 +92,7 @@ if (control !== undefined) {
     write(descriptor, buffer, offset, length, position, (error, written) => {
       if (error || !file.isSynchronous) return callback(error, written, buffer);
       completeWithFaults((failure) => {
-        if (failure === null) fs.rmSync(undoRecord, { force: true });
+        if (failure === null) markDurable(file, undoRecord, position, position + length);
         callback(failure, written, buffer);
       });
     });
