@@ -15,8 +15,9 @@ if (isMainThread) {
   const file = join(process.env.ENDURANCE_PROBES, String(process.pid));
   setInterval(() => {
     collectGarbage();
-    // V8 frees buffers in the background, and only the next collection waits for that.
-    collectGarbage();
+    // V8 frees buffers in the background, and only the next collection waits for that. Only this flavor releases Node 24's pool of
+    // free pages, which is resident but missing from the heap's statistics.
+    collectGarbage({ type: 'major', flavor: 'last-resort' });
     const { rss, heapUsed, external } = process.memoryUsage();
     // V8 chooses how much room it keeps. The young generation alone varies between 1 and 32 MB.
     const freeHeap = getHeapStatistics().total_physical_size - heapUsed;
