@@ -28,7 +28,11 @@ export class Workload {
     (client) => this.applySet(client, daemonSets, 'daemon', {}),
     (client) => this.createJob(client),
     (client) => this.createJob(client),
-    (client) => Promise.all([this.applyService(client), this.applyService(client)]),
+    (client) => {
+      // Two Services often race for one address.
+      const clusterIP = this.random.chance(0.5) ? `10.96.0.${this.random.between(2, 4)}` : undefined;
+      return Promise.all([this.applyService(client, clusterIP), this.applyService(client, clusterIP)]);
+    },
     (client) => this.deleteOne(client, services),
     (client) => this.deleteOne(client, pods),
     (client) => this.evictPod(client),
@@ -67,13 +71,13 @@ export class Workload {
     return client.create(jobs, { metadata: { namespace: 'default', name: `batch-${random.below(4)}` }, spec });
   }
 
-  private applyService(client: ObjectClient) {
+  private applyService(client: ObjectClient, clusterIP: string | undefined) {
     const { random } = this;
     return this.apply(client, services, `service-${random.below(6)}`, {
       type: random.one(['ClusterIP', 'NodePort']),
       selector: { app: random.one(['web', 'parallel', 'nothing']) },
       ports: [{ port: 80 }],
-      ...(random.chance(0.3) && { clusterIP: `10.96.0.${random.between(2, 4)}` }),
+      ...(clusterIP && { clusterIP }),
     });
   }
 
