@@ -143,13 +143,11 @@ test('tries the next server when one refuses, and answers SERVFAIL when none is 
   expect((await ask(alone.port, 'www.example')).rcode).toBe('SERVFAIL');
 });
 
+/** A port that is free for both TCP and UDP. */
 async function freePort(): Promise<number> {
-  const socket = dgram.createSocket('udp4').bind(0, '127.0.0.1');
-  await once(socket, 'listening');
-  const { port } = socket.address();
-  socket.close();
-  await once(socket, 'close');
-  return port;
+  const dns = await start();
+  await dns.stop();
+  return dns.port;
 }
 
 test('does not forward to itself', async () => {
