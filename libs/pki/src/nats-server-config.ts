@@ -22,7 +22,7 @@ export interface NatsMesh {
    * until the brokers notice that a machine is gone, which takes `nats-server` 2.9 up to a quarter of an hour.
    */
   readonly hasLocalGateways?: boolean;
-  /** Replaces the value of `ping_interval`, in the syntax of NATS. */
+  /** How often a broker pings its clients and routes, as written in `nats.conf`: `"30s"`. Default: 2 s, or 10 s for a single broker. */
   readonly pingInterval?: string;
 }
 

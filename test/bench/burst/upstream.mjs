@@ -8,7 +8,7 @@ const unlimited = { 'kube-api-qps': 100_000, 'kube-api-burst': 100_000, 'leader-
 const controllerManager = {
   ...unlimited,
   'use-service-account-credentials': true,
-  // On few cores, the burst can delay heartbeats beyond the default. Simulated nodes and their pods would never become ready again.
+  // On few cores, the burst can delay heartbeats until nodes are NotReady. Unlike kubelets, simulated nodes never report Ready again.
   'node-monitor-grace-period': '1h',
 };
 

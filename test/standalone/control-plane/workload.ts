@@ -29,7 +29,7 @@ export class Workload {
     (client) => this.createJob(client),
     (client) => this.createJob(client),
     (client) => {
-      // Two Services often race for one address.
+      // In half of the cases both Services request the same cluster IP, which the allocator may give to only one.
       const clusterIP = this.random.chance(0.5) ? `10.96.0.${this.random.between(2, 4)}` : undefined;
       return Promise.all([this.applyService(client, clusterIP), this.applyService(client, clusterIP)]);
     },

@@ -19,7 +19,7 @@ export interface EarlierOptions {
   readonly clusterDomain?: string;
   readonly natsMount?: string;
   readonly natsPort?: number;
-  /** Has no flag: the administrators of large clusters edit it in `nats.conf`. */
+  /** The `ping_interval` in `nats.conf`. Administrators of large clusters edit it by hand, so rewriting the file must keep it. */
   readonly natsPingInterval?: string;
   readonly hasNatsConfig?: boolean;
   readonly owner?: number;

@@ -238,7 +238,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
     return { subject, prev: this.findPosition(subject).prev };
   }
 
-  /** The position at which the previous publisher stopped. The revision of this gateway's caches is its upper limit, and its default. */
+  /** The revisions at which the previous publisher stopped. If they are unknown or ahead of the watch caches, returns the caches' revision. */
   private findPosition(subject: string): StreamPosition {
     const { revision } = this.feed;
     const own = this.heard.get(subject);
