@@ -1,4 +1,5 @@
 import { type ObjectClient, type RawCall } from '#client';
+import { genericServerResponse } from '#machinery';
 import { type LogSearch, readStoredEntries } from './read-entries';
 
 /** Reads from a service that has the lines 1 to 5, and returns two of them at most on a page. */
@@ -33,4 +34,11 @@ it.each([
   [{ tail: 0 }, ''],
 ])('reads the lines for %j oldest first, and returns the version of the first page', async (search, lines) => {
   expect(await read(search)).toEqual({ lines, version: 'at 0' });
+});
+
+it('says how servers and local clusters start collecting, if there is no log API', async () => {
+  const client = { raw: () => Promise.reject(genericServerResponse(404)) } as unknown as ObjectClient;
+  const search = { namespace: 'shop', allNamespaces: false, query: '' };
+  const reading = readStoredEntries(client, search, { onEntries: jest.fn(), onUnmatched: jest.fn() });
+  await expect(reading).rejects.toThrow(/nestor logs once on one of its servers, or add --logs/);
 });

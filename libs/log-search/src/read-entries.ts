@@ -57,7 +57,9 @@ export async function readStoredEntries(
       return page;
     } catch (error) {
       if (hasReason(error, 'NotFound'))
-        throw new UserError('the cluster collects no logs: add --logs to the nestor up command that starts it');
+        throw new UserError(
+          'the cluster collects no logs: run nestor logs once on one of its servers, or add --logs to its nestor up command',
+        );
       if (hasReason(error, 'BadRequest', 'Forbidden')) throw new UserError(errorMessage(error));
       throw error;
     }
