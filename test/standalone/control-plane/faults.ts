@@ -54,6 +54,16 @@ export class Faults {
     'late writes': () => this.delayWrites(this.findLeader('controllers') ?? this.pickDaemon('controllers')),
     // Long enough for the eviction of its pods.
     'isolated agent': () => ({ ...this.isolate(this.pickDaemon('agent'), '/nats'), leastMs: 20_000 }),
+    // Its informers must list again: the store has compacted what they have missed, and restarted gateways have no history.
+    'missed history': () => {
+      const { target, end: reconnect } = this.isolate(this.pickDaemon('controllers'), '/nats');
+      const end = (): void => {
+        this.compact();
+        for (const gateway of this.cluster.daemonsOf('gateway')) gateway.terminate();
+        reconnect?.();
+      };
+      return { target, leastMs: 5_000, end };
+    },
     'broken link': () => {
       const peers = this.cluster.daemonsOf(this.random.one(['store', 'nats'] as const));
       const ends = this.random.shuffled(peers.map(({ name }) => name)).slice(0, 2);
@@ -106,8 +116,11 @@ export class Faults {
     const { pods, jobs, services, nodes } = resources;
     const kinds = random.shuffled(Object.keys(this.kinds)).slice(random.below(10));
     const longestGapMs = random.one([2_000, 4_000, 8_000]);
+    // These two need a working control plane to have their effect, so they also come first.
+    const openings = [random.one(['late writes', 'missed history'])];
+    await this.waitForWrite(pods, 10_000);
     while (this.cluster.kernel.now < endMs) {
-      const kind = random.one(kinds);
+      const kind = openings.pop() ?? random.one(kinds);
       // The controllers are about to create the pods of a new Job.
       if (kind === 'late writes') await this.waitForWrite(jobs, 10_000, ({ previous }) => previous === undefined);
       else if (random.chance(0.5)) await this.waitForWrite(random.one([pods, pods, jobs, services, nodes]), 2_000);
