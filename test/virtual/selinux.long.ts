@@ -1,4 +1,4 @@
-/** @needs all-cpu */
+/** @needs much-cpu */
 import { writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** @needs all-cpu */
+/** @needs much-cpu */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

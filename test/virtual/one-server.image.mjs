@@ -1,0 +1,3 @@
+import { buildImage, serverPackages } from './debian-image.mjs';
+
+buildImage('one-server', { packages: [...serverPackages, 'btrfs-progs', 'needrestart'] });
