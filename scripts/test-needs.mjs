@@ -25,3 +25,8 @@ export function readNeeds(root, path) {
     throw new Error(`${path}: unknown word "${unknown}" after @needs. Use these words: ${NEEDS.join(', ')}`);
   return new Set(words);
 }
+
+/** Whether the suite's own file asks if the run is long, or has properties, which get more cases then. */
+export function hasLongVariant(root, path) {
+  return /\b(isLong|onlyInLongRun|fast-check)\b/.test(readFileSync(join(root, path), 'utf8'));
+}

@@ -12,7 +12,8 @@ import { dirname, join, relative } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, stripVTControlCharacters } from 'node:util';
-import { readNeeds } from './test-needs.mjs';
+import { hasLongVariant, readNeeds } from './test-needs.mjs';
+import { findPart, PART_NAMES, selectParts, SHARES, under } from './test-parts.mjs';
 import { printSummary, readReport, say, singleResult, suiteResults, writeReport } from './test-summary.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
@@ -20,32 +21,6 @@ const jest = join(root, 'node_modules/jest/bin/jest.js');
 const sharedModules = `--runner=${join(root, 'tools/jest/shared-modules-runner.cjs')}`;
 const preload = join(root, 'tools/jest/optimize-late.cjs');
 
-/** Takes the jobs of the suites whose paths start with `test/` and one of the prefixes. */
-function under(...prefixes) {
-  return ({ name }) => prefixes.some((prefix) => name.startsWith(`test/${prefix}`));
-}
-
-/** The parts of `--long`. A job belongs to the first that takes it. Split a part that takes more than an hour. */
-const PARTS = {
-  fuzz: ({ name }) => name.endsWith('coverage guidance'),
-  unit: ({ project }) => project === 'unit',
-  compose: under('engine/compose/differential/'),
-  docker: ({ usesDocker }) => usesDocker,
-  endurance: under('processes/endurance/', 'server/growth/'),
-  failover: under('server/failover/chaos'),
-  volumes: under('server/volumes/'),
-  sequences: under('server/sequences/'),
-  servers: under('server/', 'standalone/simulation/'),
-  processes: under('processes/cluster/', 'engine/network/'),
-  store: under('processes/store/', 'processes/chaos/', 'processes/bus/'),
-  simulation: under('standalone/control-plane/'),
-  explore: under('standalone/test-kit/'),
-  virtual: under('virtual/two-machines'),
-  arm: under('virtual/arm'),
-  hosts: under('virtual/'),
-  install: ({ isOnline }) => isOnline,
-  e2e: () => true,
-};
 const CHECKS = ['format', 'layers', 'lint', 'perl', 'types', 'unused'];
 
 /** A job that keeps a processor busy takes two slots. One that mostly waits for its cluster takes one, or half of one. */
@@ -58,6 +33,8 @@ const SPARE_SLOTS = cpus().length === availableParallelism() ? SLOTS / 2 : 0;
 const MIN_IDLE_SHARE = 0.2;
 /** The unit suites of a job share their modules. Larger jobs load less code, and smaller ones use more processors. */
 const UNIT_SUITES_PER_JOB = 130;
+/** Suites count upwards from their seed, and two shares must not reach the same one. */
+const SEEDS_PER_SHARE = 1_000_000;
 /** How long jest may take to exit after its report. */
 const EXIT_MS = 20_000;
 
@@ -78,10 +55,17 @@ const ISOLATE = [
   'isolate',
 ];
 
-/** Builds the release and the image of a suite of test/virtual, which needs the network, and then runs the suite. */
+/**
+ * Builds the release and the image of a suite of test/virtual, which needs the network, and then runs the suite. A run builds the release
+ * once. Images share their layers, so one job builds at a time.
+ */
 function withImage(path) {
-  const script = '[ -n "$NESTOR_TEST_RELEASE" ] || "$0" scripts/release.mjs; "$0" "$1"; shift; exec "$@"';
-  return ['sh', '-ec', script, process.execPath, path.replace(/long\.ts$/, 'image.mjs'), ...ISOLATE];
+  const script = `(flock 9
+    [ -n "$NESTOR_TEST_RELEASE" ] || [ -s "$2" ] || { "$0" scripts/release.mjs; echo built >&9; }
+    "$0" "$1") 9>>"$2"
+    shift 2; exec "$@"`;
+  const image = path.replace(/long\.ts$/, 'image.mjs');
+  return ['sh', '-ec', script, process.execPath, image, join(results, 'release.lock'), ...ISOLATE];
 }
 
 const flag = { type: 'boolean', default: false };
@@ -96,8 +80,8 @@ const { values: options, positionals: patterns } = parseArgs({
   },
   allowPositionals: true,
 });
-if (options.part !== undefined && !(options.long && Object.hasOwn(PARTS, options.part))) {
-  say(`--part needs --long, and one of these names: ${Object.keys(PARTS).join(', ')}`);
+if (options.part !== undefined && !(options.long && selectParts(options.part).length > 0)) {
+  say(`--part needs --long, and one of these names: ${PART_NAMES.join(', ')}`);
   process.exit(2);
 }
 const results = join(root, 'test-results', options.part ?? '');
@@ -162,13 +146,29 @@ function endToEndJobs(path, canIsolate) {
     slots: slotsFor(needs),
     isOnline: needs.has('network'),
   };
-  if (options.long && (PARTS.compose(job) || PARTS.sequences(job) || PARTS.virtual(job))) job.limitMs = 4 * jobLimitMs;
   if (under('virtual/')(job) && canIsolate) return [{ ...job, prefix: withImage(path), isOnline: true }];
-  if (needs.has('docker')) return [{ ...job, usesDocker: true }];
-  const jobs = [{ ...job, prefix: canIsolate && !job.isOnline ? ISOLATE : [] }];
+  const place = needs.has('docker') ? { usesDocker: true } : { prefix: canIsolate && !job.isOnline ? ISOLATE : [] };
+  const jobs = repeatsGate(job, needs) ? [] : divide({ ...job, ...place });
   if (options.long && needs.has('any-runtime'))
     jobs.push({ ...job, name: `${path} on Docker`, usesDocker: true, env: { NESTOR_TEST_RUNTIME: 'docker' } });
   return jobs;
+}
+
+/** Whether a job of `--long` would only do what the gate does. The gate runs `only-node` suites on another version of Node. */
+function repeatsGate({ name, project }, needs) {
+  if (!options.long || patterns.length > 0 || project === 'long' || needs.has('only-node')) return false;
+  return !hasLongVariant(root, name);
+}
+
+/** Gives each share of a suite a job with its own seed. A suite that is selected by its path runs whole, so that a seed repeats it. */
+function divide(job) {
+  const count = SHARES[job.name] ?? 1;
+  if (count === 1 || patterns.length > 0) return [{ ...job, limitMs: count * jobLimitMs }];
+  return Array.from({ length: count }, (_, index) => {
+    const ownSeed = (Number(seed) + index * SEEDS_PER_SHARE) % 2 ** 31;
+    const env = { NESTOR_SEED: String(ownSeed), NESTOR_TEST_SHARES: String(count) };
+    return { ...job, name: `${job.name} with seed ${ownSeed}`, share: index + 1, env };
+  });
 }
 
 /** All jobs, the longest kinds first. */
@@ -208,7 +208,7 @@ function planJobs() {
 }
 
 function isInPart(job) {
-  return options.part === undefined || Object.keys(PARTS).find((part) => PARTS[part](job)) === options.part;
+  return options.part === undefined || selectParts(options.part).includes(findPart(job));
 }
 
 /** Runs a fuzzer guided by the coverage of its folder (tools/jest/guided-fuzzing.cjs). */

@@ -12,7 +12,7 @@ permissions:
 jobs:
   run:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.part == 'sequences' && 330 || 150 }}
+    timeout-minutes: 150
     steps:
       - uses: actions/checkout@v5
         with:

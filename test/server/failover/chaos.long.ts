@@ -1,4 +1,4 @@
-/** @needs all-cpu */
+/** @needs much-cpu */
 import { setTimeout as wait } from 'node:timers/promises';
 import { Random } from '#testing';
 import { eventually } from '../../tools/eventually';

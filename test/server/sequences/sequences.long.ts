@@ -1,8 +1,8 @@
-/** @needs much-cpu */
+/** @needs all-cpu */
 import { availableParallelism } from 'node:os';
 import { Semaphore } from '#machinery';
 import { describeWith } from '../../tools/requirements';
-import { seed } from '../../tools/run-settings';
+import { seed, shareOf } from '../../tools/run-settings';
 import { describeSequence, drawSequence, type Sequence } from '../../standalone/simulation/steps';
 import { needs } from '../volumes/volume-lab';
 import { isFeasible, type Outcome, predict, refusable, withShortPauses } from './prediction';
@@ -11,7 +11,7 @@ import { RealRun } from './real-run';
 
 /** `NESTOR_SERVER_SEQUENCE_SEEDS=12,345` repeats the sequences that a failure names. */
 const SEEDS = process.env['NESTOR_SERVER_SEQUENCE_SEEDS']?.split(',').map(Number);
-const COUNT = SEEDS?.length ?? Number(process.env['NESTOR_SERVER_SEQUENCES'] ?? 50);
+const COUNT = SEEDS?.length ?? shareOf(Number(process.env['NESTOR_SERVER_SEQUENCES'] ?? 50));
 /** With the start of a cluster and the repairs at the end, a sequence then takes four or five minutes. */
 const MAX_SECONDS = 120;
 

@@ -1,8 +1,8 @@
 /** @needs much-cpu */
-import { seed } from '../../tools/run-settings';
+import { seed, shareOf } from '../../tools/run-settings';
 import { readCounts, runSimulation } from './run-command';
 
-const minutes = Number(process.env['NESTOR_SIMULATION_MINUTES'] ?? 60);
+const minutes = shareOf(Number(process.env['NESTOR_SIMULATION_MINUTES'] ?? 60));
 
 it(
   `keeps its invariants for ${minutes} minutes of seeds, and repeats the last seed`,

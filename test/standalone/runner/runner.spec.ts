@@ -91,6 +91,12 @@ it('counts tests of the long run as skipped, which only there is a failure in CI
   expect(runTests(files, ['--long', '--part', 'unit'], { CI: 'true' }).stdout).toContain('1 passed, 1 failed');
 });
 
+it('gives each share of a long suite its own seed', () => {
+  const suite = `it('notes', () => require('node:fs').appendFileSync('seen', process.env.NESTOR_SEED + '/' + process.env.NESTOR_TEST_SHARES + ' '));`;
+  runTests({ 'test/server/volumes/chaos.long.ts': suite }, ['--long', '--part', 'volumes'], { NESTOR_SEED: '7' });
+  expect(readFileSync(join(project, 'seen'), 'utf8').trim().split(' ').sort()).toEqual(['1000007/2', '7/2']);
+});
+
 it('shares modules between unit suites, but neither spies nor the environment', () => {
   const suite = (body: string): string => `import { users } from './shared'; it('runs', () => { ${body} });`;
   const { stdout } = runTests({
@@ -115,7 +121,7 @@ it('fails unit suites that cannot load, time out, or throw outside of a test', (
 describe('@needs', () => {
   const files = {
     'test/default.spec.ts': '',
-    'test/engine.spec.ts': '/**\n * Builds an image.\n * @needs docker\n * @needs much-cpu\n */',
+    'test/engine.spec.ts': '/**\n * Builds an image.\n * @needs docker\n * @needs much-cpu\n */ isLong;',
     'test/install.spec.ts': '/** @needs network */',
     'test/pods.spec.ts': '/** @needs any-runtime */',
     'test/quick.spec.ts': '/** @needs only-node little-cpu */',
@@ -144,6 +150,11 @@ describe('@needs', () => {
       'test/engine.spec.ts: slots=2 docker',
       'test/pods.spec.ts on Docker: slots=1 docker',
     ]);
+  });
+
+  it('leaves a suite without a long variant out of the long run, unless its path is given', () => {
+    expect(listJobs('--long', '--part', 'e2e')).toEqual(['test/quick.spec.ts: slots=0.5']);
+    expect(listJobs('--long', 'default')).toEqual(['test/default.spec.ts: slots=1']);
   });
 
   it('rejects an unknown word, also in a suite of another level', () => {

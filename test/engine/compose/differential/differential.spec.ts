@@ -1,93 +1,38 @@
 /** @needs docker */
 // Gives the same steps to Docker Compose and to Nestor, as a user without root, and compares the results after each step.
-import { execFile } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { promisify } from 'node:util';
 import { Random } from '#testing';
 import { eventually } from '../../../tools/eventually';
 import { NestorCluster } from '../../../tools/nestor';
 import { describeWith } from '../../../tools/requirements';
 import { isLong, onlyInLongRun, seed } from '../../../tools/run-settings';
 import { UnprivilegedUser } from '../../../tools/unprivileged-user';
-import { imageArchive, type Settings } from './project';
-import { Side } from './side';
-import { drawSettings, drawStep, type Step } from './steps';
+import { ProjectPair, removeImages } from './project-pair';
+import { type Side } from './side';
+import { drawStep, type Step } from './steps';
 
-const run = promisify(execFile);
-const SEQUENCES = Number(process.env['NESTOR_COMPOSE_SEQUENCES'] ?? 200);
 const SLOW_MS = 600_000;
 
 describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose beside Docker Compose', () => {
   const user = new UnprivilegedUser({ groups: ['docker'], hasAllPrograms: true });
   // The native runtime starts sooner.
   const cluster = new NestorCluster({ runtime: isLong ? 'auto' : 'native', user });
-  const image = `nestor-test/differential:${process.pid}`;
-  const port = 20_000 + 2 * (process.pid % 2000);
-  let projects = 0;
+  let pair: ProjectPair;
   let docker: Side;
   let nestor: Side;
-  let settings: Settings;
-  let history: string[];
-  let comparesAnonymous: boolean;
+  const perform = (step: Step): Promise<void> => pair.expectAgreement(step);
 
-  const dockerCompose = (args: string[]) => {
-    const [program = '', ...rest] = [...user.command, process.env['NESTOR_TEST_COMPOSE'] ?? '', ...args];
-    return run(program, rest, { env: user.environment, timeout: 120_000 });
-  };
-
-  async function loadImage(version: number): Promise<void> {
-    const archive = join(user.home, 'image.tar');
-    await writeFile(archive, imageArchive(image, version));
-    await run('docker', ['load', '-i', archive]);
-    if (!isLong) await cluster.nestor('image', 'load', archive);
-  }
-
-  async function perform(step: Step): Promise<void> {
-    const { edit, imageVersion, crash, command } = step;
-    const sides = [docker, nestor];
-    history.push(JSON.stringify(step));
-    settings = { ...settings, ...edit };
-    for (const side of sides) side.write(settings);
-    if (imageVersion !== undefined) await loadImage(imageVersion);
-    if (crash && (await docker.observe(false)).replicas.some((one) => one.startsWith(`${crash.service} running`)))
-      await Promise.all(sides.map((side) => side.crash(crash)));
-    // Nestor mounts the same anonymous volumes again after such a command.
-    if (/^down *(db)?$/.test(command ?? '')) comparesAnonymous = false;
-    const [theirs, ours] = command === undefined ? [] : await Promise.all(sides.map((side) => side.run(command)));
-    try {
-      expect(ours?.code).toBe(theirs?.code);
-      await eventually(async () => {
-        const [expected, actual] = await Promise.all(sides.map((side) => side.observe(comparesAnonymous)));
-        expect(actual).toEqual(expected);
-        expect(expected?.replicas.join()).not.toMatch(/starting|migrate running/);
-      }, 30_000);
-    } catch (error) {
-      const output = `Docker:\n${theirs?.stderr}\nNestor:\n${ours?.stdout}${ours?.stderr}`;
-      throw new Error(`a difference after these steps:\n${history.join('\n')}\n${output}`, { cause: error });
-    }
-  }
-
-  beforeAll(async () => {
-    await cluster.up();
-    await loadImage(1);
+  beforeAll(() => cluster.up(), SLOW_MS);
+  beforeEach(async () => {
+    pair = new ProjectPair(cluster, user, !isLong);
+    ({ docker, nestor } = pair);
+    await pair.loadImage(1);
   }, SLOW_MS);
-  beforeEach(() => {
-    const directory = join(user.home, `differential-${process.pid}-${++projects}`);
-    const compose = (args: string[]) => cluster.nestor('compose', ...args);
-    docker = new Side({ directory: `${directory}-docker`, image, port, compose: dockerCompose });
-    nestor = new Side({ directory, image, port: port + 1, compose });
-    settings = { levels: {}, webRestart: undefined, webFollowsDb: false };
-    history = [];
-    comparesAnonymous = true;
-  });
-  afterEach(
-    () => Promise.all([docker, nestor].map((side) => side.run('--profile * down -v --remove-orphans'))),
-    SLOW_MS,
-  );
+  afterEach(() => pair.remove(), SLOW_MS);
   afterAll(async () => {
     await cluster.purge();
-    await run('docker', ['image', 'prune', '--all', '--force', '--filter', `label=tag=${image}`]);
+    await removeImages();
     user.remove();
   }, SLOW_MS);
 
@@ -166,7 +111,7 @@ describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose 
     "imports Docker's volumes only while nothing writes, and replaces data only when asked",
     async () => {
       const inDocker = (command: string, ...rest: string[]) =>
-        dockerCompose(['-f', docker.path('compose.yaml'), ...command.split(' '), ...rest]);
+        pair.runDockerCompose(['-f', docker.path('compose.yaml'), ...command.split(' '), ...rest]);
       const inNestor = (command: string, ...rest: string[]) =>
         cluster.nestor('compose', '-f', docker.path('compose.yaml'), ...command.split(' '), ...rest);
       const fill =
@@ -175,7 +120,7 @@ describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose 
       const namespace = basename(docker.path('.'));
       await cluster.kubectl('create', 'namespace', namespace);
       await cluster.kubectl('create', 'quota', 'small', '-n', namespace, '--hard=requests.storage=10Mi');
-      docker.write(settings);
+      docker.write(pair.settings);
       await inDocker('up -d db');
       await inDocker('exec -T db sh -ec', `until [ -e /www/index.html ]; do sleep 0.1; done; ${fill}`);
       const { stdout: expected } = await inDocker('exec -T db sh -ec', list);
@@ -225,7 +170,7 @@ describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose 
       const app = { build: '.', command: 'sh -c "cat /version; exec sleep 600"', stop_grace_period: '0s', develop };
       await mkdir(directory);
       await write('compose.yaml', JSON.stringify({ services: { app } }));
-      await write('Dockerfile', `FROM ${image}\nHEALTHCHECK NONE\nCOPY version /version`);
+      await write('Dockerfile', `FROM ${pair.image}\nHEALTHCHECK NONE\nCOPY version /version`);
       await write('version', 'first\n');
       await compose('build');
       await compose('up', '--no-build');
@@ -256,16 +201,6 @@ describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose 
         await nestor.run('up -d --no-deps --scale worker=4 worker');
         await nestor.run('up -d --no-deps worker');
         expect(await hostname()).toBe(first);
-      },
-      SLOW_MS,
-    );
-
-    it.each(Array.from({ length: SEQUENCES }, (_, index) => seed + index))(
-      'agrees on the sequence of seed %d',
-      async (own) => {
-        const random = new Random(own);
-        await perform({ edit: drawSettings(random), command: 'up -d' });
-        for (let count = 0; count < 8; count++) await perform(drawStep(random));
       },
       SLOW_MS,
     );

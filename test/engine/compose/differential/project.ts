@@ -42,7 +42,7 @@ export function imageArchive(tag: string, version: number) {
     { path: '/version', mode: 0o644, content: Buffer.from(String(version)) },
   ];
   const Healthcheck = { Test: ['CMD', 'cat', '/www/index.html'], Interval: 1e9, Retries: 60 };
-  const config = { Env: ['PATH=/bin'], Labels: { tag }, Healthcheck };
+  const config = { Env: ['PATH=/bin'], Labels: { tag, differential: String(process.pid) }, Healthcheck };
   return dockerArchive({ architecture: thisArchitecture(), tags: [tag], files, config });
 }
 

@@ -1,0 +1,43 @@
+/** @needs docker all-cpu */
+import { availableParallelism } from 'node:os';
+import { Semaphore } from '#machinery';
+import { Random } from '#testing';
+import { NestorCluster } from '../../../tools/nestor';
+import { describeWith } from '../../../tools/requirements';
+import { seed, shareOf } from '../../../tools/run-settings';
+import { UnprivilegedUser } from '../../../tools/unprivileged-user';
+import { ProjectPair, removeImages } from './project-pair';
+import { drawSettings, drawStep } from './steps';
+
+const SEQUENCES = shareOf(Number(process.env['NESTOR_COMPOSE_SEQUENCES'] ?? 200));
+
+jest.setTimeout(600_000);
+
+describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose beside Docker Compose', () => {
+  const user = new UnprivilegedUser({ groups: ['docker'], hasAllPrograms: true });
+  const cluster = new NestorCluster({ runtime: 'auto', user });
+  /** A sequence often waits for a health check, so one alone leaves the processors idle. */
+  const projects = new Semaphore(availableParallelism());
+
+  beforeAll(() => cluster.up());
+  afterAll(async () => {
+    await cluster.purge();
+    await removeImages();
+    user.remove();
+  });
+
+  it.concurrent.each(Array.from({ length: SEQUENCES }, (_, index) => seed + index))(
+    'agrees on the sequence of seed %d',
+    (sequenceSeed) =>
+      projects.run(async () => {
+        const random = new Random(sequenceSeed);
+        const pair = new ProjectPair(cluster, user);
+        try {
+          await pair.expectAgreement({ edit: drawSettings(random), imageVersion: 1, command: 'up -d' });
+          for (let count = 0; count < 8; count++) await pair.expectAgreement(drawStep(random));
+        } finally {
+          await pair.remove();
+        }
+      }),
+  );
+});
