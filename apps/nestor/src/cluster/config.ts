@@ -1,4 +1,4 @@
-import { ask, dataDirectory } from '#cluster';
+import { ask, dataDirectory, isServerDirectory } from '#cluster';
 import { terminalText, withoutPasswords } from '#machinery';
 import { alignColumns } from '#terminal';
 import { changesOf, clusterSchema, ineffectiveValues, keys, resolveConfig } from '../../../composition';
@@ -33,5 +33,7 @@ export async function printConfig(
     running === undefined
       ? []
       : changesOf(running, config.values).map((change) => `the running cluster does not have ${change}`);
-  for (const note of [...notes, ...ineffectiveValues(config), ...pending]) console.error(`Note: ${note}`);
+  // These notes describe `nestor up`, which ignores the keys of servers.
+  const ineffective = isServerDirectory(directory.root) ? [] : ineffectiveValues(config);
+  for (const note of [...notes, ...ineffective, ...pending]) console.error(`Note: ${note}`);
 }
