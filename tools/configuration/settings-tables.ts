@@ -23,6 +23,10 @@ const shared: Readonly<Record<string, SettingsTable>> = {
   'OpenID Connect': oidcSettings,
 };
 
+const introductions: Readonly<Record<string, string>> = {
+  'Leader election': 'The controllers of `nestor server` have shorter defaults, which `nestor config` prints.',
+};
+
 /** The sections of docs/reference/configuration.md that list settings, as Markdown: shared ones first, then a section per component. */
 export function settingsSections(): string {
   return [
@@ -32,7 +36,7 @@ export function settingsSections(): string {
       clusterOptions,
     ),
     section('Every separate process', '', processSettings),
-    ...Object.entries(shared).map(([title, table]) => section(title, '', table)),
+    ...Object.entries(shared).map(([title, table]) => section(title, introductions[title] ?? '', table)),
     ...[...components]
       .sort((a, b) => (a.name < b.name ? -1 : 1))
       .map(({ name, settings }) => componentSection(name, settings)),

@@ -7,7 +7,7 @@ export const settings = {
     kind: 'list',
     optional: true,
     absent: 'none',
-    help: 'additional targets for service discovery, which serve /metrics over HTTP, as <job>=<host>:<port>',
+    help: 'additional targets for service discovery, which serve /metrics over HTTP, as job=host:port',
   },
   PROMETHEUS_URL: {
     kind: 'url',

@@ -56,7 +56,7 @@ export const settings = {
   MAX_REQUESTS_INFLIGHT: {
     kind: 'integer',
     default: '400',
-    help: 'requests that may run at once, together with MAX_MUTATING_REQUESTS_INFLIGHT',
+    help: 'its sum with MAX_MUTATING_REQUESTS_INFLIGHT is the number of requests that may run at once',
   },
   MAX_MUTATING_REQUESTS_INFLIGHT: { kind: 'integer', default: '200', help: 'added to MAX_REQUESTS_INFLIGHT' },
   GATEWAY_WORKERS: {

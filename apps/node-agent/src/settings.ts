@@ -54,7 +54,7 @@ export const settings = {
   SHUTDOWN_GRACE_PERIOD: {
     kind: 'duration',
     default: '0s',
-    help: 'time for pods to end when systemd shuts the machine down; 0s: they are not ended',
+    help: 'time for pods to end when systemd shuts the machine down, less than SHUTDOWN_TIMEOUT; 0s: they are not ended',
   },
   SHUTDOWN_GRACE_PERIOD_CRITICAL_PODS: {
     kind: 'duration',

@@ -20,15 +20,15 @@ export const clusterOptions = {
   containerBaseImage: {
     kind: 'string',
     optional: true,
-    absent: "this machine's programs, else node:<major>-slim",
-    help: "a Debian with Node, from which the image of Nestor's container is built",
+    absent: "this machine's programs, else `node:<major>-slim`",
+    help: "a Debian image with Node, from which the image of Nestor's container is built",
   },
   nodes: { kind: 'integer', bounds: [1, 5000], default: '1', help: 'number of nodes' },
   port: {
     kind: 'integer',
     bounds: [0, 65_535],
     default: '6443',
-    help: 'port of the API server; 0: any free port, as without this key for a named cluster or if 6443 is in use',
+    help: 'port of the API server; 0: any free port, which is the default for a named cluster or if 6443 is in use',
   },
   listenAddress: {
     kind: 'choice',

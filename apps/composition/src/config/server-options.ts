@@ -98,6 +98,7 @@ export const serverOptions = {
     kind: 'choice',
     choices: ['vxlan', 'wireguard', 'host-gw', 'none'],
     optional: true,
+    absent: 'OVERLAY, by default vxlan',
     help: "nestor server: transport between the pods of different machines, in place of the node agent's OVERLAY; wireguard encrypts",
   },
   replicatedVolumes: {

@@ -68,7 +68,9 @@ function addAllCommands(root: Command): void {
   addDiagnosisCommands(root);
   addTestCommands(root);
   addServerCommands(root);
-  addVolumeCommands(root.command('volume').description('the replicated volumes of a cluster of servers'));
+  addVolumeCommands(
+    root.command('volume').description('manage replicated volumes and deleted claims of a cluster of servers'),
+  );
   addTokenCommands(root.command('token').description('bootstrap tokens for joining nodes'));
   addNodeCommands(root.command('node').description('join this machine to a cluster as a node, or clean up after it'));
   addSnapshotCommands(

@@ -75,7 +75,7 @@ export function addClusterCommands(root: Command): void {
     .description('run components of a cluster of separate processes in this one, each with its own identity')
     .argument(
       '<component...>',
-      'store, gateway, scheduler, dns, node-agent …; controllers: all of them, and the scheduler',
+      'store, gateway, scheduler, dns, node-agent …; controllers: the scheduler and the standard controllers',
     )
     .option('--pki <directory>', 'the directory of nestor pki init, with a folder for each component')
     .addHelpText(

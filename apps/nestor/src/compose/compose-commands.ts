@@ -60,7 +60,7 @@ function addProjectOptions(command: Command): Command {
       )
       .option(
         `${command.name() === 'run' ? '' : '-p, '}--project-name <name>`,
-        "default: the file's key name, or the name of its directory",
+        "default: the top-level name in the file, or its directory's name",
       )
       .option('--project-directory <directory>', 'where relative paths start; default: at the first file')
       .option('--env-file <file>', 'variables for the files, instead of .env; may be repeated', repeated)
@@ -79,12 +79,12 @@ function addUpAndDown(onCluster: (name: string) => Command): void {
     .option('-d, --detach', 'wait only until the services run')
     .option('--wait', 'wait until the services are healthy, also with --detach')
     .addOption(waitTimeout())
-    .option('--build', 'also build the images that exist')
+    .option('--build', 'build the images even if they exist')
     .option('--no-build', 'build no images')
     .addOption(new Option('--quiet-pull').hideHelp())
     .addOption(new Option('--no-color').hideHelp())
     .option('--force-recreate', 'also replace the containers that have not changed')
-    .option('--no-deps', 'leave the services alone that the named ones depend on')
+    .option('--no-deps', 'do not start or update the dependencies')
     .option('--scale <service=replicas>', 'override the number of replicas; may be repeated', replicaCounts)
     .addOption(new Option('--pull <policy>', 'override pull_policy').choices(['always', 'missing', 'never']))
     .option('-V, --renew-anon-volumes', 'replace the containers, and delete the data of their anonymous volumes')
@@ -212,7 +212,7 @@ function addRun(run: Command): void {
     .option('--rm', 'remove the container when the command has ended')
     .option('-d, --detach', "print the pod's name, and do not wait")
     .option('--no-deps', 'do not start the dependencies')
-    .option('--build', 'also build the images that exist')
+    .option('--build', 'build the images even if they exist')
     .addOption(new Option('--pull <policy>', 'when to pull images').choices(['always', 'missing', 'never']))
     .option('--entrypoint <command>', 'replaces the entrypoint and the command')
     .option('-v, --volume <mount>', 'a mount, as under volumes; may be repeated', repeated)

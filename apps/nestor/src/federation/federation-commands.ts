@@ -6,7 +6,7 @@ import { lazyCommand } from '../options/lazy-command';
 export function addFederationCommands(federation: Command): void {
   federation
     .command('join')
-    .description('add a cluster, Nestor or any other Kubernetes; again: renew its credentials')
+    .description('add a cluster, Nestor or any other Kubernetes; run it again to renew its credentials')
     .argument('<name>', 'name of the cluster in the federation')
     .requiredOption('--cluster-kubeconfig <file>', 'kubeconfig of an administrator of the cluster that joins')
     .option('--label <labels>', 'labels for policies to select it by: tier=production,provider=local')

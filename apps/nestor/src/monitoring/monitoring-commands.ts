@@ -9,7 +9,7 @@ export function addMonitoringCommands(root: Command): void {
     .description('open the dashboard in the browser, signed in')
     .addOption(dataDir())
     .option('--url', 'print the link instead; it works once, within five minutes', false)
-    .option('--server <url>', 'a dashboard that runs as a service; default: the cluster runs it')
+    .option('--server <url>', 'URL of a dashboard that runs as a separate service')
     .option('--kubeconfig <file>', `for signing in; ${kubeconfigHelp}`)
     .action(lazyCommand(async () => (await import('./dashboard.js')).openDashboard));
   root

@@ -6,7 +6,7 @@ export function addOperatorCommands(operator: Command): void {
   operator
     .command('new')
     .description('create a project with a resource, a reconciler, webhooks and tests')
-    .argument('<name>', 'of the operator and its new directory')
+    .argument('<name>', 'name of the operator and its new directory')
     .addHelpText(
       'after',
       '\nExample:\n  nestor operator new shop-operator && cd shop-operator && npm install && npm test',
@@ -14,7 +14,7 @@ export function addOperatorCommands(operator: Command): void {
     .action(lazyCommand(async () => (await import('./operator.js')).newProject));
   operator
     .command('manifests')
-    .description("print an operator's CRDs, least RBAC rules, Deployment and webhook configurations")
+    .description("print an operator's CRDs, minimal RBAC rules, Deployment and webhook configurations")
     .argument('[module]', 'the compiled file that exports the @Operator class; default: main of package.json')
     .option('--image <image>', 'default: <name>:latest')
     .option('-n, --namespace <name>', 'an existing namespace to run in; default: a new one, named as the operator')

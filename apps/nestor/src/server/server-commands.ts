@@ -21,13 +21,16 @@ export function addServerCommands(root: Command): void {
       .option('--address <ip>', 'IPv4 address at which other machines reach this one')
       .option('--node-name <name>', 'name of the server and its node (default: the host name)')
       .addOption(
-        new Option('--runtime <runtime>', 'native: crun or runc').choices(['auto', 'native', 'docker', 'fake']),
+        new Option(
+          '--runtime <runtime>',
+          'container runtime; auto prefers native if crun or runc is installed',
+        ).choices(['auto', 'native', 'docker', 'fake']),
       )
       .option('--foreground', 'run in this process, instead of installing a systemd unit', false);
 
   const check = server
     .command('check')
-    .description('name all that this machine lacks for init with the same flags, and change nothing')
+    .description('list what this machine lacks for init with the same flags, and change nothing')
     .action(lazyCommand(async () => (await lifecycle()).check));
   const init = creating('init', 'make this machine the first server, and print the command for the next')
     .option('--config <file>', 'a cluster.yaml; - for standard input')
@@ -40,7 +43,10 @@ export function addServerCommands(root: Command): void {
       (text: string, earlier?: string) => [earlier ?? [], text].flat().join(','),
     )
     .option('--overlay <overlay>', 'transport between pods: vxlan (default), wireguard (encrypted), host-gw or none')
-    .option('--public-addresses <private=public,...>', 'for servers behind 1:1 NAT or in a private network')
+    .option(
+      '--public-addresses <private=public,...>',
+      'public address of each server behind 1:1 NAT or in a private network',
+    )
     .option('--virtual-address <ip>', 'an unused address for the API and the ingress, which moves to a healthy server')
     .option('--ingress', 'serve Ingresses on the ports 80 and 443 of each server')
     .option('--firewall', 'close all ports except SSH, the API, the ingress and those that applications publish')

@@ -11,8 +11,8 @@ export function addTeamCommands(root: Command): void {
     command(name, description)
       .argument('<team>', 'name of the team')
       .option('--domain <names>', 'add a domain, with all names below it; can be repeated', list)
-      .option('-n, --namespace <names>', "add a namespace; can be repeated (at first: the team's name)", list)
-      .option('--storage <size>', 'limit for the claims of each namespace together (at first: 10Gi)')
+      .option('-n, --namespace <names>', "add a namespace; can be repeated (for a new team: the team's name)", list)
+      .option('--storage <size>', 'limit for the claims of each namespace together (for a new team: 10Gi)')
       .option('--memory <size>', "limit for the memory limits of each namespace's pods together, or none")
       .option('--cpu <cores>', "limit for the CPU requests of each namespace's pods together, or none")
       .option('--quota <name=limit>', 'any other limit of a ResourceQuota, such as pods=80; can be repeated', list)
@@ -24,7 +24,7 @@ export function addTeamCommands(root: Command): void {
     .action(lazyCommand(async () => (await import('./team.js')).addTeam));
   change('set', "change a team's domains, namespaces or limits")
     .option('--remove-domain <names>', 'release a domain', list)
-    .option('--remove-namespace <names>', 'make an ordinary namespace of one; its contents stay', list)
+    .option('--remove-namespace <names>', 'take a namespace out of the team; its contents stay', list)
     .action(lazyCommand(async () => (await import('./team.js')).setTeam));
   command('list', 'print the teams with their domains and usage')
     .alias('ls')

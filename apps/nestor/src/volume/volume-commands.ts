@@ -17,7 +17,7 @@ const act = (type: VolumeAction) =>
     await (await volumes(flags)).act(type, claim, { ...flags, snapshot });
   };
 
-const snapshotHelp = 'its name; or an age such as 1h, for the latest snapshot that is at least so old';
+const snapshotHelp = 'its name; or an age such as 1h, for the latest hourly or daily snapshot of at least that age';
 
 export function addVolumeCommands(volume: Command): void {
   const command = (name: string, description: string): Command =>

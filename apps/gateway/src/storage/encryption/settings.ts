@@ -6,7 +6,7 @@ export const encryptionSettings = {
   ENCRYPTION_PROVIDER_CONFIG: {
     kind: 'path',
     optional: true,
-    absent: 'no encryption at rest',
+    absent: 'no encryption at rest, but nestor server init creates a key for Secrets',
     help: 'path of an EncryptionConfiguration of apiserver.config.k8s.io/v1',
   },
   ENCRYPTION_PROVIDER_CONFIG_AUTOMATIC_RELOAD: {

@@ -112,7 +112,7 @@ const rows: readonly (readonly [names: string, support: Support])[] = [
   ['mirror-target mirror-host mirror-request-body', ignored('use the RequestMirror filter of an HTTPRoute')],
   ['fastcgi-index fastcgi-params-configmap', ignored('FastCGI is not supported')],
   ['http2-push-preload', ignored('HTTP/2 server push is not supported', off)],
-  ['enable-access-log enable-rewrite-log', ignored('requests are not logged', off)],
+  ['enable-access-log enable-rewrite-log', ignored('only the setting INGRESS_ACCESS_LOG logs requests', off)],
   [
     'enable-opentelemetry opentelemetry-operation-name opentelemetry-trust-incoming-span',
     ignored('requests are not traced', off),
