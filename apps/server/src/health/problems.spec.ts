@@ -97,6 +97,16 @@ it('compares shared settings, and ignores keys of one machine and servers of old
 });
 
 it.each([
+  ['logLevel', 'run nestor server config set logLevel=<value>'],
+  ['components.gateway.ENCRYPTION_PROVIDER_CONFIG', 'give it the same value in cluster.yaml'],
+])('advises a step that works if servers differ in %s', (key, advice) => {
+  const servers = ['a', 'b'].map((name) =>
+    server(name, { sections: { settings: { lines: [], problems: [], details: { digests: { [key]: name } } } } }),
+  );
+  expect(find({ servers }).problems).toMatchObject([{ nextStep: expect.stringContaining(advice) }]);
+});
+
+it.each([
   [31, 'the CA is down', false, []],
   [29, 'the CA is down', false, ['its renewal fails: the CA is down']],
   [29, undefined, false, []],

@@ -10,7 +10,7 @@ import { restartedServers } from '../upgrade/restarted-servers';
 import { type RestartOptions } from '../upgrade/rolling-restart';
 import { checkNewVirtualAddress } from '../virtual-address/address-checks';
 import { checkServerSettings, checkSupportedKeys } from './check-settings';
-import { machineKeys } from './differences';
+import { fixedKeys } from './differences';
 import { type ConfiguredCluster, rollingChange, undoChange } from './rolling-change';
 import { type SettingsChange } from './settings.service';
 
@@ -18,12 +18,6 @@ import { type SettingsChange } from './settings.service';
 type Assignment = readonly [path: string, text: string | null];
 
 const source = 'the command line';
-/** The keys that this command refuses, with the reasons. */
-const fixedKeys: readonly (readonly [RegExp, string])[] = [
-  [machineKeys, 'it describes one machine'],
-  [/^port$/, 'workers and kubeconfigs would lose the API'],
-  [/\.ENCRYPTION_PROVIDER_CONFIG$/, 'an undo could leave Secrets that no server can decrypt'],
-];
 
 /** Changes `cluster.yaml` on all servers, and restarts one at a time. */
 export class ClusterSettings {

@@ -10,8 +10,13 @@ export interface SettingsDetails {
 }
 
 /** These keys describe one machine, so they are neither compared nor set on all servers. */
-export const machineKeys =
-  /^(runtime|logs|dashboard|components\.(node-agent\.NODE_(NAME|IP\w*)|dashboard\.LISTEN_ADDRESS))$/;
+const machineKeys = /^(runtime|logs|dashboard|components\.(node-agent\.NODE_(NAME|IP\w*)|dashboard\.LISTEN_ADDRESS))$/;
+/** The keys that `nestor server config set` refuses, with the reasons. */
+export const fixedKeys: readonly (readonly [RegExp, string])[] = [
+  [machineKeys, 'it describes one machine'],
+  [/^port$/, 'workers and kubeconfigs would lose the API'],
+  [/\.ENCRYPTION_PROVIDER_CONFIG$/, 'an undo could leave Secrets that no server can decrypt'],
+];
 /** Servers may differ in these keys on purpose, for example because of their hardware. */
 const freeKeys =
   /^((backup(Location|Schedule)|replicatedVolumes)$|components\.(logs|dashboard|node-agent)\.(?!OVERLAY$))/;
@@ -37,8 +42,11 @@ export function findDifferences(servers: readonly ServerStatus[]) {
     const groups = [...groupBy(reports, ({ digests }) => digests[key]).values()];
     if (groups.length === 1 || machineKeys.test(key)) continue;
     const summary = `${key} in cluster.yaml differs between ${groups.map((group) => `(${names(group)})`).join(' and ')}`;
+    const nextStep = fixedKeys.some(([pattern]) => pattern.test(key))
+      ? 'give it the same value in cluster.yaml of each server, and restart the servers that you have changed'
+      : `run nestor server config set ${key}=<value>`;
     if (freeKeys.test(key) || changing.length > 0) notes.push(summary);
-    else problems.push({ id: `differences/${key}`, summary, nextStep: `run nestor server config set ${key}=<value>` });
+    else problems.push({ id: `differences/${key}`, summary, nextStep });
   }
   return { problems, notes };
 }
