@@ -213,6 +213,27 @@ describe('a node that joins', () => {
     await expect(joinAs('refused', await change(joinArguments))).rejects.toThrow(message);
   });
 
+  it('cannot join without the URL of a server', async () => {
+    await expect(joinAs('refused', joinArguments.toSpliced(3, 2))).rejects.toThrow('--server is missing');
+  });
+
+  it('is told that its agent cannot work with nestor up', async () => {
+    const args = [nestor, ...joinArguments.slice(1), '--node-name', 'agent', '--data-dir', join(home, 'agent')];
+    const joining = run(process.execPath, args, {
+      env: { ...process.env, RUNTIME: 'fake', LISTEN_ADDRESS: '127.0.0.1:0' },
+    });
+    const ended = Promise.allSettled([joining]);
+    let output = '';
+    for (const stream of [joining.child.stdout, joining.child.stderr])
+      stream?.on('data', (text) => (output += String(text)));
+    try {
+      await eventually(() => expect(output).toContain('join a cluster of nestor server'), 60_000);
+    } finally {
+      joining.child.kill();
+      await ended;
+    }
+  });
+
   it('cannot join with a deleted or expired token', async () => {
     const asBootstrapper = (words: string[]) => clientOf({ token: words[words.indexOf('--token') + 1] ?? '' });
     const ask = async (client: ClosableObjectClient) =>

@@ -1,5 +1,5 @@
 import { type BusCredentials, type BusIdentity } from '#bus';
-import { scaleTimeout, type Timer, delay, unlessAborted } from '#machinery';
+import { ApiError, scaleTimeout, type Timer, delay, unlessAborted } from '#machinery';
 import { createBusKey } from '#pki';
 import { createHttpClient } from './http-client';
 import { BUS_CREDENTIALS_PATH, KnownServers, type KnownServersOptions } from './known-servers';
@@ -109,7 +109,11 @@ class Renewal implements RenewedBusIdentity {
       try {
         return await this.ask(server, rounds === 0 && servers.length > 1 ? FIRST_DEADLINE_MS : undefined);
       } catch (error) {
-        logger.warn({ err: error, server }, 'no credentials for the bus yet');
+        const hasNoBus = error instanceof ApiError && error.code === 404;
+        const advice = hasNoBus
+          ? '; this gateway issues none, so join a cluster of nestor server, not of nestor up'
+          : '';
+        logger.warn({ err: error, server }, `no credentials for the bus yet${advice}`);
       }
       const wait = Math.min(LONGEST_DELAY_MS, FIRST_DELAY_MS * 2 ** Math.min(rounds, 16)) * (0.5 + random() / 2);
       await delay(clock, wait, signal);

@@ -144,6 +144,8 @@ async function runWorker(
     throw new UserError(`this is a node of another cluster; first run nestor node reset --data-dir ${dataDir}`);
   const others = (process.env['API_SERVERS'] ?? '').split(',').map((url) => url.trim());
   const servers = [...new Set([...options.server, ...others.filter((url) => url !== '')])];
+  const [server] = servers;
+  if (server === undefined) throw new UserError('--server is missing; nestor token create prints the whole command');
   const logger = createLogger('nestor', { level: options.logLevel, destination: process.stderr });
   const isFirstJoin = !existsSync(join(identityDirectory(dataDir), 'client.pem'));
   let identity: NodeIdentity | undefined;
@@ -163,7 +165,6 @@ async function runWorker(
     }).catch((error: unknown) => {
       throw new UserError(errorMessage(error));
     });
-    const [server = ''] = options.server;
     const access = { server, caPem: identity.caPem, credentials: identity.current(), name: `system:node:${nodeName}` };
     await writeFileAtomically(join(identityDirectory(dataDir), 'kubelet.conf'), kubeconfig(access));
     if (isFirstJoin && !options.identityOnly && (await isNameTaken(dialog, dataDir, nodeName))) {
