@@ -19,7 +19,7 @@ x-healthcheck: &healthcheck
   retries: 3
   start_period: 60s
 
-# All services except the node agents run without root and capabilities, on a read-only file system.
+# Unless a service says otherwise, it runs without root and capabilities, on a read-only file system.
 x-confined: &confined
   restart: unless-stopped
   user: '${NESTOR_UID:-1000}:${NESTOR_UID:-1000}'

@@ -1,4 +1,4 @@
-/** How the API server treats each built-in kind: see README.md. Importing this loads all kinds. */
+/** How the API server treats each built-in kind: see README.md. */
 export { parseRequest } from './src/certificates/parse-request';
 export { humanDuration } from './src/common/duration';
 export { ageColumn, columnsOf, nameColumn } from './src/common/table';

@@ -15,7 +15,7 @@ export function addUserCommands(root: Command): void {
       'view, edit, admin, cluster-admin, another ClusterRole, or a Role of the namespace',
     )
     .option('-n, --namespace <names>', 'where the role applies; can be repeated (default: the whole cluster)', list)
-    .option('--server <url>', "URL of the API in the kubeconfig (default: the administrator's)")
+    .option('--server <url>', "URL of the API in the kubeconfig (default: this server's, or the administrator's)")
     .addHelpText('after', '\nExample:\n  nestor user add ann --role edit --namespace shop > ann.kubeconfig')
     .action(lazyCommand(async () => (await import('./user.js')).addUser));
   command('grant', 'give a user a role in a further namespace; their kubeconfig stays valid')

@@ -218,7 +218,7 @@ export const serviceShape = mapping({
   build: orShort(build, only('context', buildContext)),
   pull_policy: matching('a pull policy', /^(always|never|build|missing|if_not_present|refresh|daily|weekly|every_.+)$/),
   pull_refresh_after: warning('use pull_policy: always'),
-  platform: warning('nodes run the image of their own platform'),
+  platform: warning('nodes run the image of their own platform; only a build uses it'),
   entrypoint: command,
   command,
   working_dir: text,
