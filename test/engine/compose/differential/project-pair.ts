@@ -68,9 +68,9 @@ export class ProjectPair {
     try {
       expect(ours?.code).toBe(theirs?.code);
       await eventually(async () => {
-        const [expected, actual] = await Promise.all(sides.map((side) => side.observe(this.comparesAnonymous)));
-        expect(actual).toEqual(expected);
-        expect(expected?.replicas.join()).not.toMatch(/starting|migrate running/);
+        const expected = await this.docker.observe(this.comparesAnonymous);
+        expect(expected.replicas.join()).not.toMatch(/starting|migrate running/);
+        expect(await this.nestor.observe(this.comparesAnonymous)).toEqual(expected);
       }, 30_000);
     } catch (error) {
       const output = `Docker:\n${theirs?.stderr}\nNestor:\n${ours?.stdout}${ours?.stderr}`;

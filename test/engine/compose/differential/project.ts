@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dockerArchive, thisArchitecture } from '#images';
+import { isLong } from '../../../tools/run-settings';
 
 export const servers = ['db', 'web', 'worker'] as const;
 export type Server = (typeof servers)[number];
@@ -41,7 +42,9 @@ export function imageArchive(tag: string, version: number) {
     { path: '/program', mode: 0o644, content: Buffer.from(program) },
     { path: '/version', mode: 0o644, content: Buffer.from(String(version)) },
   ];
-  const Healthcheck = { Test: ['CMD', 'cat', '/www/index.html'], Interval: 1e9, Retries: 60 };
+  // Each check starts runc, which is much of the work of a long run.
+  const Interval = (isLong ? 3 : 1) * 1e9;
+  const Healthcheck = { Test: ['CMD', 'cat', '/www/index.html'], Interval, Retries: 60 };
   const config = { Env: ['PATH=/bin'], Labels: { tag, differential: String(process.pid) }, Healthcheck };
   return dockerArchive({ architecture: thisArchitecture(), tags: [tag], files, config });
 }

@@ -17,7 +17,7 @@ describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose 
   const user = new UnprivilegedUser({ groups: ['docker'], hasAllPrograms: true });
   const cluster = new NestorCluster({ runtime: 'auto', user });
   /** A sequence often waits for a health check, so one alone leaves the processors idle. */
-  const projects = new Semaphore(availableParallelism());
+  const projects = new Semaphore(availableParallelism() + 1);
 
   beforeAll(() => cluster.up());
   afterAll(async () => {
