@@ -10,7 +10,7 @@ const SERVER_SEQUENCES = 'test/server/sequences/sequences.long.ts';
 
 /** The number of jobs that share a suite's sequences or minutes. The suite computes its share with `shareOf`. */
 export const SHARES = {
-  [COMPOSE_SEQUENCES]: 2,
+  [COMPOSE_SEQUENCES]: 3,
   [SERVER_SEQUENCES]: 3,
   'test/server/volumes/chaos.long.ts': 2,
   'test/standalone/control-plane/seeds.long.ts': 2,
@@ -37,6 +37,7 @@ const PARTS = {
   'volumes-faults': under('server/volumes/'),
   ...partsOfShares('sequences', SERVER_SEQUENCES),
   'servers-commands': ({ name }) => /^test\/(server\/.*\.spec\.ts$|standalone\/simulation\/)/.test(name),
+  'servers-recovery': under('server/backups', 'server/recovery/', 'server/servers', 'server/ca-rotation'),
   'servers-features': under('server/'),
   processes: under('processes/cluster/', 'engine/network/'),
   store: under('processes/store/', 'processes/chaos/', 'processes/bus/'),
@@ -52,7 +53,7 @@ const PARTS = {
 
 export const PART_NAMES = Object.keys(PARTS);
 
-/** The part with this name, or all parts with this first word: `compose` selects `compose-1` and `compose-2`. */
+/** The part with this name, or all parts with this first word: `compose` selects `compose-1`, `compose-2` and so on. */
 export function selectParts(name) {
   return PART_NAMES.filter((part) => part === name || part.startsWith(`${name}-`));
 }
