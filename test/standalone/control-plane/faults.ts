@@ -1,4 +1,4 @@
-import { type Resource, resources } from '#api';
+import { type Pod, type Resource, resources } from '#api';
 import { type KubernetesObject, systemClock, waitAtMost } from '#machinery';
 import { type Random } from '#testing';
 import { type Change, type Ledger } from './checks/ledger';
@@ -12,6 +12,13 @@ interface Fault {
   readonly leastMs?: number;
   readonly end?: () => void;
 }
+
+/**
+ * These faults show little once others have stopped the control plane, so consecutive seeds begin with one of them alone. Every fourth seed
+ * has no such opening, so that its faults meet a cluster that has just started.
+ */
+const OPENINGS = [undefined, 'missed history', 'isolated agent', 'late writes'];
+const OPENING_MS = 15_000;
 
 /** Starts faults, which may overlap, and ends them. */
 export class Faults {
@@ -53,7 +60,7 @@ export class Faults {
     'isolated controllers': () => this.isolate(this.pickDaemon('controllers'), '/nats'),
     'late writes': () => this.delayWrites(this.findLeader('controllers') ?? this.pickDaemon('controllers')),
     // Long enough for the eviction of its pods.
-    'isolated agent': () => ({ ...this.isolate(this.pickDaemon('agent'), '/nats'), leastMs: 20_000 }),
+    'isolated agent': () => ({ ...this.isolate(this.pickStatefulAgent(), '/nats'), leastMs: 20_000 }),
     // Its informers must list again: the store has compacted what they have missed, and restarted gateways have no history.
     'missed history': () => {
       const { target, end: reconnect } = this.isolate(this.pickDaemon('controllers'), '/nats');
@@ -116,18 +123,33 @@ export class Faults {
     const { pods, jobs, services, nodes } = resources;
     const kinds = random.shuffled(Object.keys(this.kinds)).slice(random.below(10));
     const longestGapMs = random.one([2_000, 4_000, 8_000]);
-    // These two need a working control plane to have their effect, so they also come first.
-    const openings = [random.one(['late writes', 'missed history'])];
-    await this.waitForWrite(pods, 10_000);
+    if (endMs - this.cluster.kernel.now > 3 * OPENING_MS) await this.injectOpening();
     while (this.cluster.kernel.now < endMs) {
-      const kind = openings.pop() ?? random.one(kinds);
-      // The controllers are about to create the pods of a new Job.
-      if (kind === 'late writes') await this.waitForWrite(jobs, 10_000, ({ previous }) => previous === undefined);
+      const kind = random.one(kinds);
+      if (kind === 'late writes') await this.waitForNewJob();
       else if (random.chance(0.5)) await this.waitForWrite(random.one([pods, pods, jobs, services, nodes]), 2_000);
       this.inject(kind);
       await sleep(random.below(longestGapMs));
     }
     for (const end of this.active) end();
+  }
+
+  private async injectOpening(): Promise<void> {
+    const kind = OPENINGS[this.cluster.kernel.seed % OPENINGS.length];
+    if (kind === undefined) return;
+    await this.waitForWrite(
+      resources.pods,
+      10_000,
+      ({ object }) => (object as Pod | undefined)?.status?.phase === 'Running',
+    );
+    if (kind === 'late writes') await this.waitForNewJob();
+    this.inject(kind);
+    await sleep(OPENING_MS);
+  }
+
+  /** The controllers are then about to create its pods. */
+  private waitForNewJob(): Promise<void> {
+    return this.waitForWrite(resources.jobs, 10_000, ({ previous }) => previous === undefined);
   }
 
   private inject(kind: string): void {
@@ -166,6 +188,18 @@ export class Faults {
     // The loss of a standby shows little.
     const leader = this.findLeader(program);
     return leader !== undefined && this.random.chance(0.5) ? leader : this.random.one(this.cluster.daemonsOf(program));
+  }
+
+  /** Prefers an agent that runs a pod of a StatefulSet, whose replacement must wait for it. */
+  private pickStatefulAgent(): Daemon {
+    const nodes = this.ledger
+      .list(resources.pods)
+      .filter(
+        ({ metadata, status }) => metadata.ownerReferences?.[0]?.kind === 'StatefulSet' && status?.phase === 'Running',
+      )
+      .map(({ spec }) => spec?.nodeName);
+    const agents = this.cluster.daemonsOf('agent').filter(({ host }) => nodes.includes(host.name));
+    return this.random.pick(agents) ?? this.pickDaemon('agent');
   }
 
   private findLeader(program: Program): Daemon | undefined {

@@ -151,7 +151,7 @@ export class Kernel {
 
   /** @param print gets the lines of the trace */
   constructor(
-    seed: number,
+    readonly seed: number,
     private readonly print?: (line: string) => void,
   ) {
     this.random = new Random(seed);
