@@ -1,4 +1,4 @@
-import { type ServerStatus } from '../../../server';
+import { type ClusterStatus, type ServerStatus } from '../../../server';
 import { describeCluster } from './cluster-status';
 
 function server(name: string, ...lines: string[]): ServerStatus {
@@ -16,6 +16,16 @@ function server(name: string, ...lines: string[]): ServerStatus {
 }
 
 describe('the status of a cluster', () => {
+  it.each([
+    ['backup', 'ready'],
+    ['firewall', 'not ready'],
+  ])('shows a server with a problem of its %s as %s', (section, state) => {
+    const problems = ['it has failed'];
+    const servers = [{ ...server('a'), problems, sections: { [section]: { lines: [], problems } } }];
+    const nodes = [{ name: 'a', ready: true, pressure: [] }] as unknown as ClusterStatus['nodes'];
+    expect(describeCluster({ healthy: false, problems, servers, nodes })).toMatch(new RegExp(`server +${state} `));
+  });
+
   it('prints what all servers report once, and names the servers that report something else', () => {
     const servers = [
       server('a', 'last backup: none', 'next backup: due now', 'a holds the virtual address'),

@@ -16,7 +16,10 @@ export function describeCluster({ servers, nodes, notes = [], replicatedVolumes 
     ...servers.map((server) => {
       const { name, address } = server;
       if ('error' in server) return [name, address, 'server', 'unreachable', '-', '-'];
-      const state = server.problems.length === 0 ? describeNode(nodes.find((node) => node.name === name)) : 'not ready';
+      // All servers report the problems of the cluster's backups and alerts, and keep working.
+      const shared = ['backup', 'alerts'].flatMap((section) => server.sections[section]?.problems ?? []);
+      const isWorking = server.problems.every((problem) => shared.includes(problem));
+      const state = isWorking ? describeNode(nodes.find((node) => node.name === name)) : 'not ready';
       const expires = server.certificate.expires.slice(0, 10);
       return [name, address, 'server', state, server.version, expires];
     }),

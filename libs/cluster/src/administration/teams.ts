@@ -88,7 +88,7 @@ export class ClusterTeams {
       );
       for (const [name, used] of exceededLimits({ spec: { hard } }, objects, { nowMs: Date.now() })) {
         exceeded.push(
-          `the namespace ${namespace} needs ${used} of ${name}, and the limit is ${hard[name]}; --quota ${name}=${used} raises it`,
+          `the namespace ${namespace} needs ${used} of ${name}, and the limit is ${hard[name]}; --quota ${name}=${used} is the least that fits, and leaves no room for more`,
         );
       }
     }
