@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type ClusterStatus } from '../../apps/server';
@@ -7,6 +7,7 @@ import { type ServersLab } from './servers-lab';
 
 const run = promisify(execFile);
 const checkout = join(__dirname, '../..');
+const PROGRAM_FILES = ['package.json', 'bin', 'dist'];
 
 /** Uses this checkout's dependencies, because the suite has no network. @param commit a shallow clone lacks it */
 export async function buildCommit(commit: string, directory: string): Promise<void> {
@@ -32,10 +33,18 @@ export class OldInstallation {
 
   /** Replaces the files by this checkout's build, as a package manager would. Running servers keep their version. */
   async update(): Promise<void> {
-    for (const name of ['package.json', 'bin', 'dist']) {
-      rmSync(join(this.directory, name), { recursive: true });
+    for (const name of PROGRAM_FILES) {
+      renameSync(join(this.directory, name), join(this.directory, `${name}.old`));
       // Copies without blocking the load, which this process may generate.
       await run('cp', ['-a', join(checkout, name), this.directory]);
+    }
+  }
+
+  /** Undoes `update`. */
+  revert(): void {
+    for (const name of PROGRAM_FILES) {
+      rmSync(join(this.directory, name), { recursive: true });
+      renameSync(join(this.directory, `${name}.old`), join(this.directory, name));
     }
   }
 }

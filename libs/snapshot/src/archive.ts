@@ -39,7 +39,7 @@ export interface Manifest {
 }
 
 export interface BackupManifest {
-  /** The version of Nestor that wrote it. */
+  /** The version of Nestor that wrote its data. Older versions refuse to restore it. */
   readonly version: string;
   readonly servers: readonly string[];
   /** The other nodes that have local volumes. Absent if the backup has the volumes of servers only. */

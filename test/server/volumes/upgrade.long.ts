@@ -1,7 +1,6 @@
 /** @needs much-cpu */
 import { basename, join } from 'node:path';
 import { version } from '#cluster';
-import { type BackupSummary } from '#servers-api';
 import { Pebble } from '../../tools/pebble';
 import { describeWith } from '../../tools/requirements';
 import { OldInstallation, serverVersions } from '../old-installation';
@@ -37,9 +36,9 @@ describeWith([...needs, 'pebble'], 'three servers of 0.2.0 with replicated volum
   const readProblems = async (): Promise<readonly string[]> => (await lab.servers.status('host1')).problems;
 
   /** Copies the backup off the machine. */
-  async function takeBackup(): Promise<Backup> {
+  async function takeBackup(command = 'nestor server backup'): Promise<Backup> {
     const rows = await readRows();
-    const { url } = JSON.parse(await lab.sh('nestor server backup -o json')) as BackupSummary;
+    const url = /Verified (\S+):/.exec(await lab.sh(command))![1]!;
     await lab.sh(`cp ${url} ${lab.servers.directory}`);
     return { file: join(lab.servers.directory, basename(url)), rows };
   }
@@ -101,7 +100,7 @@ describeWith([...needs, 'pebble'], 'three servers of 0.2.0 with replicated volum
     expect(serverVersions(await lab.servers.status('host1'))).toEqual(['0.2.0', '0.2.0', '0.2.0']);
     const writer = await lab.startWriter();
     await installation.update();
-    await lab.sh('nestor upgrade');
+    backups.set('upgrade', await takeBackup('nestor upgrade'));
     expect(serverVersions(await lab.servers.status('host1'))).toEqual([version, version, version]);
     await lab.replicated();
     backups.set('new', await takeBackup());
@@ -127,9 +126,8 @@ describeWith([...needs, 'pebble'], 'three servers of 0.2.0 with replicated volum
     expect(await readRows()).toEqual(before);
   });
 
-  it.each(['old', 'new'])('are restored whole onto empty machines from a backup of the %s version', async (age) => {
+  async function expectRestored({ file, rows }: Backup): Promise<void> {
     const { servers } = lab;
-    const { file, rows } = backups.get(age)!;
     for (const host of servers.hosts) {
       await servers.reinstall(host);
       await servers.sh(host, pebble.useNames);
@@ -142,5 +140,18 @@ describeWith([...needs, 'pebble'], 'three servers of 0.2.0 with replicated volum
     await lab.replicated();
     await expectSecretAndCertificate();
     await lab.until(async () => expect(await readProblems()).toEqual([]), START_MS);
+  }
+
+  it.each(['old', 'new'])('are restored whole onto empty machines from a backup of the %s version', async (age) => {
+    await expectRestored(backups.get(age)!);
+  });
+
+  it('return to 0.2.0 with the backup of nestor upgrade, but not with a later one', async () => {
+    installation.revert();
+    await lab.servers.reinstall('host1');
+    const restoreNew = `nestor server restore ${backups.get('new')!.file} --address 10.0.0.11 --foreground`;
+    await expect(lab.servers.sh('host1', restoreNew)).rejects.toThrow(`written by Nestor ${version}`);
+    await expectRestored(backups.get('upgrade')!);
+    expect(serverVersions(await lab.servers.status('host1'))).toEqual(['0.2.0', '0.2.0', '0.2.0']);
   });
 });

@@ -1,7 +1,14 @@
 import { join } from 'node:path';
 import { type Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
-import { asAdministrator, readKnownServers, type ServerAddress, storeAddressOf, version } from '#cluster';
+import {
+  asAdministrator,
+  compareVersions,
+  readKnownServers,
+  type ServerAddress,
+  storeAddressOf,
+  version,
+} from '#cluster';
 import { packDirectory, packFile } from '#images/tar';
 import { errorMessage, systemClock, UserError } from '#machinery';
 import { type BackupSummary } from '#servers-api';
@@ -21,6 +28,7 @@ import { readSavedConfig } from '../../../composition';
 import { type LocalServer } from '../machine/local-server';
 import { withClusterLock } from '../machine/store-lock';
 import { askServer, streamFromServer } from '../machine/supervisor-client';
+import { type ServerStatus } from '../processes/server-status';
 import { readClaimFacts } from '../unclaimed/read-claim-facts';
 import { findUnclaimedData } from '../unclaimed/unclaimed-data';
 import { backupProblems, applyRetention, backupName, describeGaps, isBackupOf, writeSummary } from './backup-catalog';
@@ -209,7 +217,7 @@ async function writeArchive(
     volumes: volumes.length,
     images: 0,
     backup: {
-      version,
+      version: await findDataVersion(server, servers, signal),
       servers: servers.map(({ name }) => name),
       workers: workers.map(({ name }) => name),
       volumes,
@@ -232,6 +240,25 @@ async function writeArchive(
     );
   }
   await archive.end();
+}
+
+/**
+ * The version that all servers still run, if it is older than this program, and otherwise this version. So the old version can restore the
+ * backup of `nestor upgrade`. A server that does not respond may have been upgraded.
+ */
+async function findDataVersion(
+  { directory, self }: LocalServer,
+  servers: readonly ServerAddress[],
+  signal: AbortSignal,
+): Promise<string> {
+  const askVersion = ({ address }: ServerAddress): Promise<string> =>
+    askServer<ServerStatus>(directory, address, 'supervisor/status', {}, { signal }).then(
+      (status) => status.version,
+      () => version,
+    );
+  const own = await askVersion(self);
+  if (compareVersions(own, version) >= 0) return version;
+  return (await Promise.all(servers.map(askVersion))).every((one) => one === own) ? own : version;
 }
 
 /** After the store has gone back in time, a claim's volume may not be the one that has its latest data. */
