@@ -1,4 +1,5 @@
 import { type MethodDefinition, status } from '@grpc/grpc-js';
+import { scaleTimeout } from '#machinery';
 import { clusterService, type etcdserverpb, maintenanceService } from '#protocols/etcd';
 import { type ConnectOperatorOptions } from '../src/connect-options';
 import { type Member } from '../src/membership/membership';
@@ -8,8 +9,8 @@ import { StoreError } from '../src/key-value-store';
 import { Connection, isServiceError } from './connection';
 import { failureOf } from './status';
 
-const DEFAULT_REQUEST_TIMEOUT_MS = 5_000;
-const KEEP_ALIVE_MS = 10_000;
+const DEFAULT_REQUEST_TIMEOUT_MS = scaleTimeout(5_000);
+const KEEP_ALIVE_MS = scaleTimeout(10_000);
 
 /** `StoreOperator` over etcd v3's gRPC API. Requests are never retried, so that the operator sees every failure. */
 export class RemoteOperator implements StoreOperator {

@@ -32,7 +32,7 @@ import { fromDeleteRange, fromPut, fromRange, fromTxn } from './responses';
 import { type Failure, failureOf } from './status';
 
 const DEFAULT_REQUEST_TIMEOUT_MS = scaleTimeout(5_000);
-const DEFAULT_KEEP_ALIVE_MS = 10_000;
+const DEFAULT_KEEP_ALIVE_MS = scaleTimeout(10_000);
 
 /** Whether a call may be retried when its outcome is unknown. */
 type Safety = 'repeatable' | 'once';

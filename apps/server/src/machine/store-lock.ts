@@ -1,11 +1,11 @@
 import { readKnownServers, storeAddressOf, toUserError } from '#cluster';
-import { delay, systemClock, UserError } from '#machinery';
+import { delay, scaleTimeout, systemClock, UserError } from '#machinery';
 import { holdHostMutex } from '#process';
 import { connectStore, type KeyValueStore, StoreError } from '#store';
 import { silentLogger } from '#telemetry';
 import { type LocalServer } from './local-server';
 
-const TTL_SECONDS = 30;
+const TTL_SECONDS = scaleTimeout(30);
 const RENEW_MS = 3_000;
 
 /** Another process has the lock. */
@@ -27,7 +27,7 @@ export async function lockHolder(
 }
 
 /**
- * Runs `work` unless the same activity runs anywhere in the cluster. The lock of a killed process expires after 30 s, and its own
+ * Runs `work` unless the same activity runs anywhere in the cluster. The lock of a killed process expires after `TTL_SECONDS`, and its own
  * server takes it over at once.
  * @param work its signal aborts if the lock is lost
  * @throws LockHeldError
