@@ -123,7 +123,8 @@ export class Faults {
     const { pods, jobs, services, nodes } = resources;
     const kinds = random.shuffled(Object.keys(this.kinds)).slice(random.below(10));
     const longestGapMs = random.one([2_000, 4_000, 8_000]);
-    if (endMs - this.cluster.kernel.now > 3 * OPENING_MS) await this.injectOpening();
+    const isLongRun = endMs - this.cluster.kernel.now > 3 * OPENING_MS;
+    if (isLongRun) await this.injectOpening();
     while (this.cluster.kernel.now < endMs) {
       const kind = random.one(kinds);
       if (kind === 'late writes') await this.waitForNewJob();
@@ -132,6 +133,13 @@ export class Faults {
       await sleep(random.below(longestGapMs));
     }
     for (const end of this.active) end();
+    if (isLongRun && this.cluster.kernel.seed % 2 === 1) await this.refuseWritesOfRecovery();
+  }
+
+  /** No later change or election hides a write that fails now and is not retried. */
+  private async refuseWritesOfRecovery(): Promise<void> {
+    this.inject('refuse API writes');
+    while (this.active.size > 0) await sleep(1_000);
   }
 
   private async injectOpening(): Promise<void> {
