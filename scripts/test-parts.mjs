@@ -1,4 +1,4 @@
-// Divides the jobs of `npm run test:long` into parts of at most an hour on two cores. test/README.md describes each part.
+// Divides the jobs of `npm run test:long` into the parts that test/README.md describes. Split a part that takes more than an hour.
 
 /** Takes the jobs of the suites whose paths start with `test/` and one of the prefixes. */
 export function under(...prefixes) {

@@ -14,7 +14,7 @@ export const ARCHIVE_NAME = basename(releaseArchive('x64'));
 export const SHOP = '<h1>The shop is open</h1>';
 export const WAIT_MS = 600_000;
 
-/** The machines of the servers' tutorial. The laptop and Pebble are in namespaces, whose switch is linked to the machines' bridge. */
+/** Runs docs/start/one-server.md on virtual machines. The laptop and Pebble run in network namespaces on the same network. */
 export class TutorialLab {
   pebble!: Pebble;
   private lab!: ServersLab;
@@ -48,7 +48,7 @@ export class TutorialLab {
     await this.lab?.destroy();
   }
 
-  /** Boots a machine, and follows the section Install. Its image has the packages already, because it has no network. */
+  /** Boots a machine, and follows the tutorial's section "Install". Its image has the packages already, because it has no network. */
   async install(index: number): Promise<VirtualMachine> {
     const prepare = (root: string): void => {
       cpSync(releaseArchive('x64'), join(root, 'root', ARCHIVE_NAME));
@@ -63,14 +63,14 @@ export class TutorialLab {
     return machine;
   }
 
-  /** Follows the section Create the cluster, with replicated volumes, and with Pebble as the CA. */
+  /** Follows the tutorial's section "Create the cluster", with replicated volumes, and with Pebble as the CA. */
   async createCluster(machine: VirtualMachine): Promise<void> {
     const acmeFlags = this.pebble.flags.replace(this.pebble.caFile, '/etc/pebble.crt');
     await machine.sh(`${step('Create the cluster').trim()} --replicated-volumes 1Gi ${acmeFlags}`);
     await machine.download('/var/lib/nestor/kubeconfig', join(this.lab.directory, 'admin.kubeconfig'));
   }
 
-  /** Follows the sections Connect the laptop and Deploy, and resolves with the output of the second. */
+  /** Follows the tutorial's sections "Connect the laptop" and "Deploy", and resolves with the output of the second. */
   async deploy(machine: VirtualMachine): Promise<string> {
     await machine.sh(step('Connect the laptop'));
     await machine.download('prod.kubeconfig', this.lab.directory);
