@@ -13,6 +13,8 @@ import { isWhole } from './wholeness';
 
 /** Longer than the leases of leaders and of the event publisher, but shorter than the grace period of nodes. */
 const PAUSE_MS = 20_000;
+/** The load continues after a pause until it has made this many writes, so that their number does not depend on the machine's speed. */
+const MIN_WRITES = 30;
 
 /** Processes that are paused together. Each has another replica, or is not needed in the meantime. `leader:` is the current leader of an app. */
 const groups: readonly (readonly string[])[] = [
@@ -39,16 +41,20 @@ describeWith(['nats'], 'a cluster of which processes stand still for a while', (
   const nameOf = async (member: string): Promise<string> =>
     member.startsWith('leader:') ? cluster.leaderOf(member.slice('leader:'.length)) : member;
 
-  /** Pauses processes under load. */
+  /** Pauses processes under load. The report counts only the successes during the pause, but all failures and writes. */
   const pause = async (names: readonly string[]): Promise<LoadReport> => {
     const load = new ClusterLoad(api, deployments, random, `written-${written.length}`);
     for (const name of names) cluster.pause(name);
     // The duration of the pause is part of the test.
     await wait(PAUSE_MS);
     for (const name of names) cluster.cont(name);
-    const report = await load.stop();
+    const { report } = load;
+    const { succeeded, retried } = report;
+    await eventually(() => expect(report.written.length).toBeGreaterThanOrEqual(MIN_WRITES), 60_000).finally(() =>
+      load.stop(),
+    );
     written.push(...report.written);
-    return report;
+    return { ...report, succeeded, retried };
   };
   const settles = async (what: string, { succeeded, retried, failures }: LoadReport): Promise<void> => {
     const started = Date.now();
