@@ -195,10 +195,9 @@ export class MachinesLab extends NamespaceLab {
       KUBELET_CLIENT_KEY_FILE: this.pki('gateway/kubelet-client.key'),
       ...this.settings,
     });
-    // Shorter than the default. Nodes renew their Leases every ten seconds.
     for (const { name, keys = {} } of electedComponents()) {
       const keyFiles = Object.entries(keys).map(([setting, key]) => [setting, this.pki(`${name}/${key}`)] as const);
-      const settings = { NODE_MONITOR_GRACE_PERIOD: '16s', LOAD_BALANCER_POOL: '192.0.2.200-192.0.2.201' };
+      const settings = { LOAD_BALANCER_POOL: '192.0.2.200-192.0.2.201' };
       app(name, { ...this.identity(name), ...settings, ...Object.fromEntries(keyFiles), ...this.settings });
     }
     // The name server needs the API to create its Service.
@@ -218,6 +217,8 @@ export class MachinesLab extends NamespaceLab {
       CLUSTER_NAME: MachinesLab.cluster,
       CLUSTER_CIDR: MachinesLab.clusterCidr,
       CLUSTER_DNS: '10.96.0.10',
+      // A lost node is noticed after this time. Unlike the default Lease, a short one is also renewed while Docker is slow to respond.
+      NODE_LEASE_DURATION_SECONDS: '16',
       ...this.settings,
       OVERLAY: backend,
     });
