@@ -112,6 +112,11 @@ describeWith(
       expect(await lab.controlPlanePids('host1')).toHaveLength(1);
       const client = lab.start('host1', 'exec node test/server/steady-client.mjs');
       await client.printed(/started/);
+      // The store's restart for the first join may refuse a connection of the other machine's check of the ports.
+      await lab.sh(
+        'host1',
+        'nft insert rule inet firewall input ip saddr 10.0.0.12 tcp dport 2379 limit rate 1/day burst 1 packets reject with tcp reset',
+      );
       const outputs = await Promise.all(stepsOf('Create the cluster').slice(1).map(run));
       expect(outputs.join('')).toContain('The cluster has 3 servers, of which 1 may fail.');
       await client.stop();

@@ -75,9 +75,10 @@ export class ServerAdmissions {
     const applicant = await this.authenticate(body);
     const { members } = this;
     return this.changes.run(async () => {
-      const voters = await this.checkApplicant(applicant);
       const learner = (await members.list()).find(({ isLearner }) => isLearner);
       if (learner !== undefined && learner.address !== applicant.address) return null;
+      // Only now are the voters complete: the learner of another machine may just have become one.
+      const voters = await this.checkApplicant(applicant);
       // An earlier attempt from the same machine.
       if (learner !== undefined) await members.remove(learner);
       // A busy gateway in its thread would delay the member's heartbeats.

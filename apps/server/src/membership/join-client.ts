@@ -17,6 +17,8 @@ const REQUEST_MS = 60_000;
 const QUEUE_MS = scaleTimeout(180_000);
 const DATAGRAM_MS = 1_000;
 
+type PortFailures = ProbeResult['unreachable'];
+
 /**
  * @param span this machine's times before the request and after the response
  * @returns the certificate of the CA that the token pins
@@ -102,7 +104,7 @@ export class JoinClient {
     // DNS ignores this machine until it is a node.
     const outgoing = [...purposes.keys()].filter((port) => port !== serverPorts.dns);
     const blocked: string[] = [];
-    const note = (from: string, to: string, failures: Readonly<Record<number, string>>): void => {
+    const note = (from: string, to: string, failures: PortFailures): void => {
       for (const [port, reason] of Object.entries(failures))
         blocked.push(`${port}/tcp (${purposes.get(Number(port))}) from ${from} to ${to}: ${reason}`);
     };
@@ -115,14 +117,11 @@ export class JoinClient {
         });
       }
       for (const { address } of servers) {
-        const { unreachable, open } = await this.ask<ProbeResult>('probe', self, address);
-        note(address, self.address, unreachable);
-        // A port that is not in use yet, such as the log API's, refuses the connection if no firewall drops it.
-        const failures = Object.entries(await unreachablePorts(address, outgoing));
-        const unexpected = failures.filter(
-          ([port, reason]) => open.includes(Number(port)) || reason !== 'ECONNREFUSED',
-        );
-        note(self.address, address, Object.fromEntries(unexpected));
+        let failures = await this.probe(self, address, outgoing);
+        // The join of another machine restarts the store and the controllers of a single server. The next probe waits for that.
+        if (Object.keys(failures.outgoing).length > 0) failures = await this.probe(self, address, outgoing);
+        note(address, self.address, failures.incoming);
+        note(self.address, address, failures.outgoing);
         if (overlayPort !== undefined && !senders.has(address)) await delay(systemClock, DATAGRAM_MS);
         if (overlayPort !== undefined && !senders.has(address))
           blocked.push(`${overlayPort}/udp (the traffic of pods) from ${address} to ${self.address}: nothing arrives`);
@@ -147,6 +146,18 @@ export class JoinClient {
 
   withdraw(self: ServerAddress): Promise<void> {
     return this.ask('withdraw', self);
+  }
+
+  private async probe(
+    self: ServerAddress,
+    server: string,
+    ports: readonly number[],
+  ): Promise<Record<'incoming' | 'outgoing', PortFailures>> {
+    const { unreachable, open } = await this.ask<ProbeResult>('probe', self, server);
+    // A port that is not in use yet, such as the log API's, refuses the connection if no firewall drops it.
+    const failures = Object.entries(await unreachablePorts(server, ports));
+    const unexpected = failures.filter(([port, reason]) => open.includes(Number(port)) || reason !== 'ECONNREFUSED');
+    return { incoming: unreachable, outgoing: Object.fromEntries(unexpected) };
   }
 
   private ask<T>(request: string, { name, address }: ServerAddress, server = this.inviter): Promise<T> {
