@@ -60,6 +60,8 @@ export function printSummary(suites, seed) {
   for (const { name, message } of failures) say(`failed: ${name}\n${excerpt(message)}`);
   // Again, one line each, so that the end of the output names every failure.
   for (const { name, message } of failures) say(`failed: ${name}: ${essence(message)}`);
+  // In a suite whose tests build on each other, the later failures only follow from it.
+  if (failures.length > 1) say(`the first failure: ${essence(failures[0].message)}`);
   if (process.env.CI && skipped > 0) {
     say(`${skipped} tests were skipped, which is a failure in CI`);
     failed += skipped;
