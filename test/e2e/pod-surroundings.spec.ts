@@ -123,9 +123,11 @@ describeWith(podRuntimeNeeds, 'environment, volumes and security context of pods
     expect(await lines('daemon')).toContain((await lab.get('daemon')).metadata?.uid);
   });
 
-  (podRuntime === 'native' ? it : it.skip)('names the pod in the cgroup of a container', async () => {
-    expect(await lab.output('cgroup')).toContain(`/pod${(await lab.get('cgroup')).metadata?.uid}/`);
-  });
+  // On Docker, only a pod with limits of its own has a cgroup.
+  if (podRuntime === 'native')
+    it('names the pod in the cgroup of a container', async () => {
+      expect(await lab.output('cgroup')).toContain(`/pod${(await lab.get('cgroup')).metadata?.uid}/`);
+    });
 
   it("serves the kubelet's port and paths", async () => {
     const node = `/api/v1/nodes/${(await lab.get('env')).spec?.nodeName}`;
