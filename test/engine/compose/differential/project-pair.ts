@@ -19,6 +19,8 @@ export class ProjectPair {
   readonly docker: Side;
   readonly nestor: Side;
   settings: Settings = { levels: {}, webRestart: undefined, webFollowsDb: false };
+  /** `down SERVICE` removes Docker's network if nothing runs. The stopped containers of the other services then cannot start. */
+  hasDockerLostItsNetwork = false;
   private readonly history: string[] = [];
   private comparesAnonymous = true;
 
@@ -65,6 +67,8 @@ export class ProjectPair {
     // Nestor mounts the same anonymous volumes again after such a command.
     if (/^down *(db)?$/.test(command ?? '')) this.comparesAnonymous = false;
     const [theirs, ours] = command === undefined ? [] : await Promise.all(sides.map((side) => side.run(command)));
+    this.hasDockerLostItsNetwork = /Error response from daemon: network \w{64} not found/.test(theirs?.stderr ?? '');
+    if (this.hasDockerLostItsNetwork) return;
     try {
       expect(ours?.code).toBe(theirs?.code);
       await eventually(async () => {

@@ -34,7 +34,8 @@ describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose 
         const pair = new ProjectPair(cluster, user);
         try {
           await pair.expectAgreement({ edit: drawSettings(random), imageVersion: 1, command: 'up -d' });
-          for (let count = 0; count < 8; count++) await pair.expectAgreement(drawStep(random));
+          for (let count = 0; count < 8 && !pair.hasDockerLostItsNetwork; count++)
+            await pair.expectAgreement(drawStep(random));
         } finally {
           await pair.remove();
         }
