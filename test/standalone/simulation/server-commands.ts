@@ -54,7 +54,9 @@ export class ServerCommands {
     const old = host.cluster!;
     const committed = ({ replica }: Host): number => replica?.behind?.committed ?? -1;
     const isAhead = (other: Host) => other.cluster === old && other.isWorking && committed(other) > committed(host);
-    if (others.some((other) => host.reaches(other) && isAhead(other)))
+    // No recovery can start from the log of a removed server. The plan names it, and the person accepts that.
+    const isRemoved = ({ name }: Host) => peers.some((peer) => peer.name === name && peer.store?.isVoter === false);
+    if (others.some((other) => host.reaches(other) && isAhead(other) && !isRemoved(other)))
       throw new BrokenPromise(1, `${host.name} was recovered, although another survivor has more committed entries`);
     const state = copyState(isFromBackup ? this.backup!.state : (host.replica!.behind?.state ?? old.state));
     host.isServerRunning = false;
@@ -279,6 +281,7 @@ export class ServerCommands {
       members,
       lastIndex,
       lastTerm: term,
+      isVoter: state.members.includes(name),
       revision: 0,
       undecidedEntries: 0,
     };

@@ -30,6 +30,25 @@ it('restores a claim whose server has left in the middle of its migration', asyn
   expect(counts.get('departures')).toBe(1);
 });
 
+it('recovers beside a removed server that has a newer log', async () => {
+  const setup = {
+    servers: 5,
+    workers: 0,
+    storageClass: 'replicated-failover',
+    standbys: 1,
+    hasOtherVolumes: false,
+  } as const;
+  const steps = [
+    { action: 'advice', on: 'all', choice: 8, seconds: 5 },
+    { action: 'cut', on: 2, choice: 0, seconds: 0 },
+    { action: 'leave', on: 'primary', choice: 1, seconds: 50 },
+    { action: 'damageStore', on: 'serving', choice: 6, seconds: 0 },
+  ] as const;
+  const { failure, counts } = await simulate({ seed: 1_486_613_151, setup, steps });
+  expect(failure).toBeUndefined();
+  expect(counts.get('recoveries')).toBe(1);
+});
+
 it(
   `keeps the four promises in ${SEQUENCES} sequences`,
   async () => {

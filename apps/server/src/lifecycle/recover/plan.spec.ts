@@ -35,6 +35,11 @@ describe('planRecover', () => {
       { ...fromBackup, ...survivor({}, stoodDown) },
       'store of b',
     ],
+    [
+      'from a backup, and names the intact store of a removed server',
+      { ...fromBackup, ...survivor({ isVoter: false }) },
+      'store of b',
+    ],
   ])('recovers %s', (_, change, doubt) => {
     const unknown = doubt === '' ? [] : [expect.stringMatching(doubt)];
     expect(plan(change)).toMatchObject({ kind: 'recover', dropped: 'bcde'.split('').map(server), unknown });

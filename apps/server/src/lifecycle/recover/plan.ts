@@ -111,7 +111,9 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
       'store-intact',
       'the store of this server is intact. Run nestor server recover without --from-backup, also to complete an interrupted recovery',
     );
-  const intact = peers.find((peer) => (peer.lineage ? !peer.lineage.needsRepair : peer.store !== undefined));
+  const intact = peers
+    .filter((peer) => peer.store?.isVoter !== false)
+    .find((peer) => (peer.lineage ? !peer.lineage.needsRepair : peer.store !== undefined));
   if (intact !== undefined) {
     const step = intact.isServing
       ? 'run nestor server repair here'
