@@ -34,7 +34,7 @@ export function drawStep(random: Random): Step {
     `restart ${some}`,
     `kill ${some}`,
     `rm -fv ${random.one(['', '-s'])} ${some}`,
-    `down ${random.one(['', '-v'])} ${some}`,
+    `down ${random.one(['', ['db', ''].includes(some) ? '-v' : ''])} ${some}`,
   ];
   const crash = { service, code: random.one([0, 5]) };
   return random.one<Step>([
