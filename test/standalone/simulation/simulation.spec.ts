@@ -4,6 +4,8 @@ import { explain, simulate } from './simulate';
 import { drawSequence } from './steps';
 
 const SEQUENCES = isLong ? 30_000 : 1_000;
+/** The rarest event happens 15 times in 1,000 sequences on average, so a short run has only a few by chance. */
+const MIN_EVENTS = isLong ? 300 : 2;
 const EVENTS = [
   'adoptions',
   'departures',
@@ -59,7 +61,7 @@ it(
       if (failure !== undefined) throw new Error(await explain(sequence, failure));
       for (const [event, count] of counts) totals.set(event, (totals.get(event) ?? 0) + count);
     }
-    expect(EVENTS.filter((event) => (totals.get(event) ?? 0) < SEQUENCES / 100)).toEqual([]);
+    expect(EVENTS.filter((event) => (totals.get(event) ?? 0) < MIN_EVENTS)).toEqual([]);
   },
   30 * 60_000,
 );
