@@ -30,6 +30,7 @@ const idOf = (name: string): bigint => BigInt(name.at(-1)!);
 /** `nestor server …`: collects the facts from the model, calls the real plan, and applies it to the model. */
 export class ServerCommands {
   backup?: Backup;
+  private readonly restoredVolumes = new Set<string>();
 
   constructor(private readonly world: World) {}
 
@@ -76,6 +77,9 @@ export class ServerCommands {
       volume === state.claim?.volume && generation <= (state.volumes.get(volume)?.spec.generation ?? 0);
     cluster.visible = old.visible.copy();
     cluster.visible.excuse((write) => !isKnown(write) && !own.some((data) => contains(data, write)));
+    // A restore makes a new claim. The plan says that the data of claims which the backup lacks stays without one.
+    if (isFromBackup)
+      cluster.visible.excuse(({ volume }) => this.restoredVolumes.has(volume) && volume !== state.claim?.volume);
     world.count(isFromBackup ? 'recoveries from a backup' : 'recoveries');
     yield;
     host.startServer();
@@ -210,6 +214,7 @@ export class ServerCommands {
     const [{ state }, { data }, volume] = [cluster, this.backup!, `pvc-${this.world.now()}`];
     cluster.releaseClaim();
     cluster.bindClaim(volume);
+    this.restoredVolumes.add(volume);
     Object.assign(state, { migration: undefined, isScaledDown: false });
     host.localVolumes.set(volume, { data });
     const persistent = newPersistentVolume(volume, {}, this.world.parameters);

@@ -51,6 +51,19 @@ it('recovers beside a removed server that has a newer log', async () => {
   expect(counts.get('recoveries')).toBe(1);
 });
 
+it('returns to the earlier claim if a recovery uses a backup from before its restore', async () => {
+  const setup = { servers: 3, workers: 0, storageClass: 'local-path', standbys: 1, hasOtherVolumes: false } as const;
+  const steps = [
+    { action: 'damageStore', on: 'primary', choice: 2, seconds: 0 },
+    { action: 'losePool', on: 'primary', choice: 7, seconds: 0 },
+    { action: 'restoreClaim', on: 'standby', choice: 10, seconds: 15 },
+    { action: 'damageStore', on: 'serving', choice: 6, seconds: 0 },
+  ] as const;
+  const { failure, counts } = await simulate({ seed: 1_486_614_185, setup, steps });
+  expect(failure).toBeUndefined();
+  expect(counts.get('recoveries from a backup')).toBe(1);
+});
+
 it(
   `keeps the four promises in ${SEQUENCES} sequences`,
   async () => {
