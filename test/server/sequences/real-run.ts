@@ -182,6 +182,8 @@ export class RealRun {
     if (action === 'advice') await this.followOne(hosts[0], choice);
     else if (isCommand(action)) verdict = await this.command(action, hosts[0], choice, predicted.verdict);
     else await cluster.machines.inject(action, hosts);
+    // It has emptied the other machines, and the next step may follow without a check.
+    if (action === 'restore') await cluster.survey();
     if (action === 'toggleWriter') cluster.database.setWriting();
     if (action === 'losePool') cluster.ledger.release(cluster.database.acknowledged().map(({ id }) => id));
     const end = Date.now() + 1000 * seconds;
