@@ -67,7 +67,7 @@ export class ProjectPair {
     // Nestor mounts the same anonymous volumes again after such a command.
     if (/^down *(db)?$/.test(command ?? '')) this.comparesAnonymous = false;
     const [theirs, ours] = command === undefined ? [] : await Promise.all(sides.map((side) => side.run(command)));
-    this.hasDockerLostItsNetwork = /Error response from daemon: network \w{64} not found/.test(theirs?.stderr ?? '');
+    this.hasDockerLostItsNetwork = /: network \w{64} not found/.test(theirs?.stderr ?? '');
     if (this.hasDockerLostItsNetwork) return;
     try {
       expect(ours?.code).toBe(theirs?.code);
