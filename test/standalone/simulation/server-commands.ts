@@ -77,9 +77,9 @@ export class ServerCommands {
       volume === state.claim?.volume && generation <= (state.volumes.get(volume)?.spec.generation ?? 0);
     cluster.visible = old.visible.copy();
     cluster.visible.excuse((write) => !isKnown(write) && !own.some((data) => contains(data, write)));
-    // A restore makes a new claim. The plan says that the data of claims which the backup lacks stays without one.
-    if (isFromBackup)
-      cluster.visible.excuse(({ volume }) => this.restoredVolumes.has(volume) && volume !== state.claim?.volume);
+    // A restore makes a new claim, and the plan says that its data stays without one. Only a replicated volume notices such a successor.
+    if (isFromBackup && !state.volumes.has(state.claim?.volume ?? ''))
+      cluster.visible.excuse(({ volume }) => this.restoredVolumes.has(volume));
     world.count(isFromBackup ? 'recoveries from a backup' : 'recoveries');
     yield;
     host.startServer();
