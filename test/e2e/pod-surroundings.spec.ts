@@ -123,7 +123,7 @@ describeWith(podRuntimeNeeds, 'environment, volumes and security context of pods
     expect(await lines('daemon')).toContain((await lab.get('daemon')).metadata?.uid);
   });
 
-  // On Docker, only a pod with limits of its own has a cgroup.
+  // On Docker, the cgroup pod<uid> exists only with pod-level resources or a process limit.
   if (podRuntime === 'native')
     it('names the pod in the cgroup of a container', async () => {
       expect(await lab.output('cgroup')).toContain(`/pod${(await lab.get('cgroup')).metadata?.uid}/`);

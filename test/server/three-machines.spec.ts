@@ -112,7 +112,7 @@ describeWith(
       expect(await lab.controlPlanePids('host1')).toHaveLength(1);
       const client = lab.start('host1', 'exec node test/server/steady-client.mjs');
       await client.printed(/started/);
-      // The store's restart for the first join may refuse a connection of the other machine's check of the ports.
+      // Reject host2's first connection to the store, as happens when host3's join is restarting it. The join must try again.
       await lab.sh(
         'host1',
         'nft insert rule inet firewall input ip saddr 10.0.0.12 tcp dport 2379 limit rate 1/day burst 1 packets reject with tcp reset',

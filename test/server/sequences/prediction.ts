@@ -57,7 +57,7 @@ export async function predict(sequence: Sequence): Promise<Outcome> {
     ...sequence.steps.map((one) => changeSteps(sequence, (step) => (step === one ? slower(step) : {}))),
     // A real command may be done before the next step, while the model's is still running.
     changeSteps(sequence, ({ action }) => (slowCommands.includes(action) ? { seconds: MAX_PAUSE } : {})),
-    // A real pod may be back from a rollback some rounds before the model's.
+    // After a volume rollback, the real pod may restart sooner than the simulated one.
     changeSteps(sequence, ({ action }) => (action === 'rollback' ? { seconds: MAX_PAUSE } : {})),
     changeSteps(sequence, ({ action }) => (action === 'powerOffSoon' ? { action: 'powerOff' } : {})),
     changeSteps(sequence, ({ action }) => (action === 'advice' ? { action: 'wait' } : {})),

@@ -182,7 +182,7 @@ export class RealRun {
     if (action === 'advice') await this.followOne(hosts[0], choice);
     else if (isCommand(action)) verdict = await this.command(action, hosts[0], choice, predicted.verdict);
     else await cluster.machines.inject(action, hosts);
-    // It has emptied the other machines, and the next step may follow without a check.
+    // A restore wipes the other machines. Refresh the list of running servers, so that the next step does not pick a wiped one.
     if (action === 'restore') await cluster.survey();
     if (action === 'toggleWriter') cluster.database.setWriting();
     if (action === 'losePool') cluster.ledger.release(cluster.database.acknowledged().map(({ id }) => id));

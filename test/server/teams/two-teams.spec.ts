@@ -16,7 +16,7 @@ const refusals = [
   /10.0.0.11.*; remove .* type LoadBalancer/,
   /port \d+\/TCP of the machine is used by .*; publish another port/,
   /shop already publishes port 7000\/TCP; choose another port/,
-  // As upstream, the API accepts a second Service of the team with the port, which then gets no address.
+  // Two LoadBalancer Services of one team use the same port: the API accepts the second, but it stays pending.
   /port \d+\/TCP is used by the load balancer of blog\/\S+; choose other ports/,
   /PodSecurity.*(hostPort|hostPath|hostNetwork|privileged).*remove/is,
   /exceeded quota: nestor-team.*nestor team set/,

@@ -55,7 +55,7 @@ export class ServerCommands {
     const old = host.cluster!;
     const committed = ({ replica }: Host): number => replica?.behind?.committed ?? -1;
     const isAhead = (other: Host) => other.cluster === old && other.isWorking && committed(other) > committed(host);
-    // No recovery can start from the log of a removed server. The plan names it, and the person accepts that.
+    // A removed server cannot run `recover`, so its newer log may be lost. The command warns of that before the user confirms.
     const isRemoved = ({ name }: Host) => peers.some((peer) => peer.name === name && peer.store?.isVoter === false);
     if (others.some((other) => host.reaches(other) && isAhead(other) && !isRemoved(other)))
       throw new BrokenPromise(1, `${host.name} was recovered, although another survivor has more committed entries`);
@@ -77,7 +77,8 @@ export class ServerCommands {
       volume === state.claim?.volume && generation <= (state.volumes.get(volume)?.spec.generation ?? 0);
     cluster.visible = old.visible.copy();
     cluster.visible.excuse((write) => !isKnown(write) && !own.some((data) => contains(data, write)));
-    // A restore makes a new claim, and the plan says that its data stays without one. Only a replicated volume notices such a successor.
+    // A documented limit: if the backup predates the restore of a local-path claim, the pod returns to the claim's old volume.
+    // Replicated volumes detect this and wait for the user, so their writes must still be visible.
     if (isFromBackup && !state.volumes.has(state.claim?.volume ?? ''))
       cluster.visible.excuse(({ volume }) => this.restoredVolumes.has(volume));
     world.count(isFromBackup ? 'recoveries from a backup' : 'recoveries');

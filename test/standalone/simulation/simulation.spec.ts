@@ -4,7 +4,7 @@ import { explain, simulate } from './simulate';
 import { drawSequence } from './steps';
 
 const SEQUENCES = isLong ? 30_000 : 1_000;
-/** The rarest event happens 15 times in 1,000 sequences on average, so a short run has only a few by chance. */
+/** How often each of `EVENTS` must occur. The rarest averages 15 in 1,000 sequences, and varies widely between seeds. */
 const MIN_EVENTS = isLong ? 300 : 2;
 const EVENTS = [
   'adoptions',
@@ -21,47 +21,45 @@ const EVENTS = [
   'rollbacks',
 ];
 
-it('restores a claim whose server has left in the middle of its migration', async () => {
-  const setup = { servers: 3, workers: 0, storageClass: 'local-path', standbys: 1, hasOtherVolumes: false } as const;
-  const steps = [
-    { action: 'migrate', on: 'others', choice: 10, seconds: 0 },
-    { action: 'leave', on: 'primary', choice: 9, seconds: 0 },
-  ] as const;
-  const { failure, counts } = await simulate({ seed: 881_376, setup, steps });
+it.each([
+  {
+    name: 'restores a claim whose server has left in the middle of its migration',
+    event: 'departures',
+    seed: 881_376,
+    setup: { servers: 3, workers: 0, storageClass: 'local-path', standbys: 1, hasOtherVolumes: false },
+    steps: [
+      { action: 'migrate', on: 'others', choice: 10, seconds: 0 },
+      { action: 'leave', on: 'primary', choice: 9, seconds: 0 },
+    ],
+  },
+  {
+    name: 'recovers beside a removed server that has a newer log',
+    event: 'recoveries',
+    seed: 1_486_613_151,
+    setup: { servers: 5, workers: 0, storageClass: 'replicated-failover', standbys: 1, hasOtherVolumes: false },
+    steps: [
+      { action: 'advice', on: 'all', choice: 8, seconds: 5 },
+      { action: 'cut', on: 2, choice: 0, seconds: 0 },
+      { action: 'leave', on: 'primary', choice: 1, seconds: 50 },
+      { action: 'damageStore', on: 'serving', choice: 6, seconds: 0 },
+    ],
+  },
+  {
+    name: 'returns to the earlier claim if a recovery uses a backup from before its restore',
+    event: 'recoveries from a backup',
+    seed: 1_486_614_185,
+    setup: { servers: 3, workers: 0, storageClass: 'local-path', standbys: 1, hasOtherVolumes: false },
+    steps: [
+      { action: 'damageStore', on: 'primary', choice: 2, seconds: 0 },
+      { action: 'losePool', on: 'primary', choice: 7, seconds: 0 },
+      { action: 'restoreClaim', on: 'standby', choice: 10, seconds: 15 },
+      { action: 'damageStore', on: 'serving', choice: 6, seconds: 0 },
+    ],
+  },
+] as const)('$name', async ({ event, ...sequence }) => {
+  const { failure, counts } = await simulate(sequence);
   expect(failure).toBeUndefined();
-  expect(counts.get('departures')).toBe(1);
-});
-
-it('recovers beside a removed server that has a newer log', async () => {
-  const setup = {
-    servers: 5,
-    workers: 0,
-    storageClass: 'replicated-failover',
-    standbys: 1,
-    hasOtherVolumes: false,
-  } as const;
-  const steps = [
-    { action: 'advice', on: 'all', choice: 8, seconds: 5 },
-    { action: 'cut', on: 2, choice: 0, seconds: 0 },
-    { action: 'leave', on: 'primary', choice: 1, seconds: 50 },
-    { action: 'damageStore', on: 'serving', choice: 6, seconds: 0 },
-  ] as const;
-  const { failure, counts } = await simulate({ seed: 1_486_613_151, setup, steps });
-  expect(failure).toBeUndefined();
-  expect(counts.get('recoveries')).toBe(1);
-});
-
-it('returns to the earlier claim if a recovery uses a backup from before its restore', async () => {
-  const setup = { servers: 3, workers: 0, storageClass: 'local-path', standbys: 1, hasOtherVolumes: false } as const;
-  const steps = [
-    { action: 'damageStore', on: 'primary', choice: 2, seconds: 0 },
-    { action: 'losePool', on: 'primary', choice: 7, seconds: 0 },
-    { action: 'restoreClaim', on: 'standby', choice: 10, seconds: 15 },
-    { action: 'damageStore', on: 'serving', choice: 6, seconds: 0 },
-  ] as const;
-  const { failure, counts } = await simulate({ seed: 1_486_614_185, setup, steps });
-  expect(failure).toBeUndefined();
-  expect(counts.get('recoveries from a backup')).toBe(1);
+  expect(counts.get(event)).toBe(1);
 });
 
 it(

@@ -77,7 +77,7 @@ export class ServerAdmissions {
     return this.changes.run(async () => {
       const learner = (await members.list()).find(({ isLearner }) => isLearner);
       if (learner !== undefined && learner.address !== applicant.address) return null;
-      // Only now are the voters complete: the learner of another machine may just have become one.
+      // List the voters after the check for learners. In the other order, a learner promoted in between would be in neither list.
       const voters = await this.checkApplicant(applicant);
       // An earlier attempt from the same machine.
       if (learner !== undefined) await members.remove(learner);

@@ -118,7 +118,8 @@ export class JoinClient {
       }
       for (const { address } of servers) {
         let failures = await this.probe(self, address, outgoing);
-        // The join of another machine restarts the store and the controllers of a single server. The next probe waits for that.
+        // A lone server restarts its store and controllers when it admits another machine, which closes their ports briefly.
+        // It responds to a second probe only after that restart, so a port that fails twice is really blocked.
         if (Object.keys(failures.outgoing).length > 0) failures = await this.probe(self, address, outgoing);
         note(address, self.address, failures.incoming);
         note(self.address, address, failures.outgoing);
@@ -154,7 +155,7 @@ export class JoinClient {
     ports: readonly number[],
   ): Promise<Record<'incoming' | 'outgoing', PortFailures>> {
     const { unreachable, open } = await this.ask<ProbeResult>('probe', self, server);
-    // A port that is not in use yet, such as the log API's, refuses the connection if no firewall drops it.
+    // ECONNREFUSED is expected on a port where the server does not listen yet, such as the log API's.
     const failures = Object.entries(await unreachablePorts(server, ports));
     const unexpected = failures.filter(([port, reason]) => open.includes(Number(port)) || reason !== 'ECONNREFUSED');
     return { incoming: unreachable, outgoing: Object.fromEntries(unexpected) };
