@@ -16,9 +16,12 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'a worker of 0.2.0 beside a worker o
   const untilNodes = (status: string) =>
     kubectl(`wait nodes ${WORKERS.join(' ')} --for condition=Ready=${status} --timeout 100s`);
 
+  /** Omits `--backups`, so that `nestor upgrade` cannot restart the worker with the new version. */
   async function joinWorker(host: string): Promise<void> {
-    const [join] = /nestor node join .*/.exec(await lab.sh('host1', 'nestor token create')) ?? [];
-    await lab.start(host, `exec ${join} --data-dir /var/lib/nestor`).printed(/has joined/);
+    const [join = ''] = /nestor node join .*/.exec(await lab.sh('host1', 'nestor token create')) ?? [];
+    await lab.start(host, `exec ${join.replace(' --backups', '')} --data-dir /var/lib/nestor`).printed(/has joined/);
+    // The agent starts after the join, and must have loaded its code before the installation changes.
+    await eventually(() => kubectl(`wait node ${host} --for condition=Ready`), START_MS);
   }
 
   beforeAll(async () => {
@@ -27,17 +30,15 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'a worker of 0.2.0 beside a worker o
     await lab.init('host1');
     await joinWorker('host2');
     await installation.update();
-    await lab.sh('host1', 'nestor upgrade');
+    await lab.sh('host1', 'nestor upgrade --no-backup');
     await joinWorker('host3');
-    // A worker registers its Node after it has joined.
-    await eventually(() => untilNodes('True'), START_MS);
   });
   afterAll(() => lab?.destroy());
 
   it('stay ready while idle, the old one by its Lease and the new one by heartbeats on the bus', async () => {
     const duration = async (host: string) =>
       Number(await kubectl(`get lease -n kube-node-lease ${host} -o jsonpath={.spec.leaseDurationSeconds}`));
-    await eventually(async () => expect(await duration('host3')).toBeGreaterThan(await duration('host2')), START_MS);
+    await eventually(async () => expect(await Promise.all(WORKERS.map(duration))).toEqual([10, 150]), 60_000);
     const readySince = () => kubectl(`get nodes -o 'jsonpath={..conditions[?(@.type=="Ready")].lastTransitionTime}'`);
     const before = await readySince();
     await sleep(2_000 * (await duration('host2')));
