@@ -64,3 +64,9 @@ export function supportsRecursiveReadOnly({ spec }: PodObject, info: RuntimeInfo
 export function wantsRecursiveReadOnly({ recursiveReadOnly }: DeepReadonly<VolumeMount>): boolean {
   return recursiveReadOnly === 'Enabled' || recursiveReadOnly === 'IfPossible';
 }
+
+/** Whether the pod's status shows that a container was created, which happens after all volumes are set up. */
+export function hasStarted({ status }: PodObject): boolean {
+  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  return containers.some(({ containerID }) => containerID !== undefined);
+}

@@ -1,7 +1,7 @@
 import { type Stats } from 'node:fs';
 import fs from 'node:fs/promises';
 import { ignoreMissing } from '#host';
-import { type PodObject } from '../pod-model/pod-containers';
+import { hasStarted, type PodObject } from '../pod-model/pod-containers';
 
 const setGroupId = 0o2000;
 const readWrite = { file: 0o660, directory: 0o770 | setGroupId };
@@ -26,6 +26,14 @@ export async function applyFsGroup(
   if (changePolicy === 'OnRootMismatch' && isOwned(await fs.stat(volume), gid, added.directory)) return;
   // Only the volume's own path may be a link that is followed.
   await giveTree(await fs.realpath(volume, 'buffer'), gid, added);
+}
+
+/**
+ * A restarted agent sets up the volumes of running pods again. It must keep the modes that their programs have set: PostgreSQL
+ * refuses a data directory that the group may write.
+ */
+export function fsGroupChangePolicy(pod: PodObject): string | undefined {
+  return hasStarted(pod) ? 'OnRootMismatch' : pod.spec?.securityContext?.fsGroupChangePolicy;
 }
 
 function isOwned(stat: Stats, gid: number, mode: number): boolean {

@@ -85,6 +85,30 @@ describe('volumes of claims', () => {
     expect(await fs.stat(outside)).toMatchObject({ gid: 0, mode: 0o100600 });
   });
 
+  (process.getuid?.() === 0 ? it : it.skip).each([
+    { outcome: 'applies fsGroup for a new pod', containerID: undefined, group: 2000, mode: 0o660 },
+    { outcome: 'keeps the modes that a started pod has set', containerID: 'fake://a', group: 2000, mode: 0o600 },
+    {
+      outcome: 'applies fsGroup if the volume of a started pod lacks it',
+      containerID: 'fake://a',
+      group: 0,
+      mode: 0o660,
+    },
+  ])('$outcome', async ({ containerID, group, mode }) => {
+    const [disk, key] = [path.join(root, 'disk'), path.join(root, 'disk/key')];
+    await fs.mkdir(disk);
+    await fs.chown(disk, 0, group);
+    await fs.chmod(disk, 0o2770);
+    await fs.writeFile(key, '', { mode: 0o600 });
+    addVolume({ local: { path: disk } });
+    const member = pod('a').with((object) => {
+      object.spec!.securityContext = { fsGroup: 2000 };
+      object.status = { containerStatuses: [{ containerID } as never] };
+    });
+    await setUp('a', undefined, member);
+    expect(await fs.stat(key)).toMatchObject({ gid: 2000, mode: fs.constants.S_IFREG | mode });
+  });
+
   it('mounts a directory of an NFS server', async () => {
     const nfs = { server: '2001:db8::1', path: '/exports', readOnly: true };
     addVolume({ nfs, mountOptions: ['nfsvers=4.2'] });

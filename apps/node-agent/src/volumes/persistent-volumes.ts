@@ -2,10 +2,10 @@ import path from 'node:path';
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
 import { controllerOf, type DeepReadonly, findCondition, ignoring } from '#machinery';
 import { areWritersStopped, claimIdentity, isClaimOf, localPath, volumeAnnotations } from '#volumes';
-import { containersOf, isCriticalPod, type PodObject } from '../pod-model/pod-containers';
+import { containersOf, hasStarted, isCriticalPod, type PodObject } from '../pod-model/pod-containers';
 import { persistentCsiVolume } from './csi/volume-request';
 import { reserveVolume } from './exclusive-use';
-import { applyFsGroup } from './fs-group';
+import { applyFsGroup, fsGroupChangePolicy } from './fs-group';
 import { checkHostPath, setUpHostPath, visiblePath } from './host-path';
 import { locateLocalVolume } from './local-volumes';
 import { mountNfs } from './nfs';
@@ -55,11 +55,6 @@ async function findClaim(
   if (claim === undefined) throw new Error(`persistentvolumeclaim "${name}" not found`);
   if (source !== undefined || isClaimOf(claim, pod)) return claim;
   throw new Error(`PVC ${namespace}/${name} was not created for pod ${namespace}/${podName} (pod is not owner)`);
-}
-
-function hasStarted({ status }: PodObject): boolean {
-  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  return containers.some(({ containerID }) => containerID !== undefined);
 }
 
 function isReadOnly({ volume }: VolumeContext): boolean {
@@ -118,7 +113,7 @@ async function mountVolume(
   const mounted = await check();
   // As the kubelet: fsGroup does not apply to the other types.
   if (!isReadOnly(context)) {
-    const changePolicy = context.pod.spec?.securityContext?.fsGroupChangePolicy;
+    const changePolicy = fsGroupChangePolicy(context.pod);
     await applyFsGroup(await visiblePath(directory, services.hostRoot), context.pod, { changePolicy });
   }
   return { ...mounted, isLocal: true, isStatic: !isProvisioned, verify: check };

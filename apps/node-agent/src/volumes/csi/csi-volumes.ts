@@ -9,7 +9,7 @@ import { attachmentName, uniqueVolumeName } from '#volumes';
 import { type NodeConfig } from '../../config';
 import { ObjectReader } from '../../node/object-reader';
 import { CLIENT, CLOCK, CONFIG } from '../../tokens';
-import { applyFsGroup } from '../fs-group';
+import { applyFsGroup, fsGroupChangePolicy } from '../fs-group';
 import { requestToken } from '../payloads';
 import {
   asVolumeError,
@@ -178,7 +178,7 @@ export class CsiVolumes {
       await (isFirst && !isStaged ? refusable(published, directory, mounting.data) : published);
     }
     if (isFirst && !mounting.driverSetsGroup && appliesFsGroup(volume, driverObject)) {
-      const changePolicy = context.pod.spec?.securityContext?.fsGroupChangePolicy;
+      const changePolicy = fsGroupChangePolicy(context.pod);
       await applyFsGroup(targetPath, context.pod, { changePolicy });
     }
     if (volume.expandTo !== undefined) {
