@@ -645,7 +645,8 @@ export const chinese: Catalogue = {
     },
     'data-directory-owner': {
       summary: '容器“{container}”不接受其数据目录的所有者或权限。',
-      nextStep: '请让程序在卷中创建子目录，并以数据所有者的身份运行。',
+      nextStep:
+        '请让程序在卷中创建子目录，并以数据所有者的身份运行。如果 Pod 设置了 fsGroup，请设置 fsGroupChangePolicy: OnRootMismatch，并用 chmod 修正权限。',
     },
     'data-version-mismatch': {
       summary: '容器“{container}”无法读取由其他版本写入的数据。',

@@ -700,7 +700,8 @@ export const englishCauses = {
   },
   'data-directory-owner': {
     summary: 'Container "{container}" rejects the owner or the mode of its data directory.',
-    nextStep: 'Let the program create a subdirectory of the volume, and run it as the user that owns the data.',
+    nextStep:
+      'Let the program create a subdirectory of the volume, and run it as the user that owns the data. If the pod has an fsGroup, set fsGroupChangePolicy: OnRootMismatch, and correct the mode with chmod.',
   },
   'data-version-mismatch': {
     summary: 'Container "{container}" cannot read its data, which another version has written.',
