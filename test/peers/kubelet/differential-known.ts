@@ -36,6 +36,8 @@ export const documented: Readonly<Record<string, RegExp>> = {
 export const incidental: readonly RegExp[] = [
   // The kubelet waits one second for its cache, which is too short in emulation. It then tries again.
   /kubelet: event Warning FailedMount .*failed to sync \w+ cache/,
+  // The kubelet's volume manager can ask for a ConfigMap or Secret before the pod's worker has registered it. It then tries again.
+  /kubelet: event Warning FailedMount .*object \S+ not registered$/,
   /nestor: \S*(\.user\.linux|status\.(allocatedResources|resources))\./,
   /^node \w+: node\.(allocatable\.|nodeInfo\.(kubelet|containerRuntime)Version)/,
   /^node nestor: node\.(declaredFeatures|features|runtimeHandlers)/,
