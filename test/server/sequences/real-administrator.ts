@@ -64,7 +64,7 @@ export class RealAdministrator {
       [/nestor server recover --from-backup/g, (line) => this.type(host, `${line} <backup>`)],
       [/(?<=nestor server recover on )host\d/g, (name) => this.type(name, 'nestor server recover')],
       [/nestor server recover(?! --from-backup| on host\d)/g, (line) => this.type(host, line)],
-      [/nestor server repair( --from \S+)?(?= there| on it| rejoins)/g, (line) => this.type(subject, line)],
+      [/nestor server repair( --from \S+)?(?= there| on it| rejoins)/g, (line) => this.repair(subject, line, host)],
       [/nestor server remove [\w.]+|kubectl delete node host\d/g, (line) => this.type(host, line)],
       [/nestor server backup restore <backup> --claim \S+ --overwrite/g, (line) => this.typeWithoutPod(host, line)],
       [
@@ -201,6 +201,12 @@ export class RealAdministrator {
   private async join(host: string, client: string): Promise<void> {
     const [token] = /nestor1:\S+/.exec((await this.type(client, 'nestor server token')).output) ?? [];
     if (token !== undefined) await this.type(host, `nestor server join ${token}`);
+  }
+
+  /** On a machine that has left the cluster, `repair` advises a join. */
+  private async repair(host: string, line: string, client: string): Promise<void> {
+    const { output } = await this.type(host, line);
+    if (/there is no server .*nestor server join/.test(output)) await this.join(host, client);
   }
 
   /** Starts a machine, and joins it unless it is a server. One that still has the files of a former server is repaired instead. */
