@@ -57,6 +57,8 @@ export async function predict(sequence: Sequence): Promise<Outcome> {
     ...sequence.steps.map((one) => changeSteps(sequence, (step) => (step === one ? slower(step) : {}))),
     // A real command may be done before the next step, while the model's is still running.
     changeSteps(sequence, ({ action }) => (slowCommands.includes(action) ? { seconds: MAX_PAUSE } : {})),
+    // A full pool fails every operation in the model. A real primary may report no error, and then refuses a promotion.
+    changeSteps(sequence, (step) => (step.action === 'fill' ? { action: 'wait' } : slower(step))),
     // After a volume rollback, the real pod may restart sooner than the simulated one.
     changeSteps(sequence, ({ action }) => (action === 'rollback' ? { seconds: MAX_PAUSE } : {})),
     changeSteps(sequence, ({ action }) => (action === 'powerOffSoon' ? { action: 'powerOff' } : {})),
