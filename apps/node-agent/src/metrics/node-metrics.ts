@@ -50,7 +50,7 @@ export class NodeMetrics implements OnModuleInit, OnModuleDestroy {
   /** The usage of the node, its pods, containers and volumes. Rejects if the container runtime is unavailable. */
   async summary(): Promise<object> {
     const { config, pods, volumes, fileSystems, directories } = this;
-    const measurement = await this.usage.measure();
+    const { measurement, rates } = await this.usage.measureWithRates();
     const [claims, local, files, details] = await Promise.all([
       claimUsages(pods.current(), volumes, fileSystems),
       localUsages(pods.current(), volumes, fileSystems, directories),
@@ -62,7 +62,7 @@ export class NodeMetrics implements OnModuleInit, OnModuleDestroy {
       now: this.clock.now(),
       memoryBytes: this.node.memoryCapacity,
       measurement,
-      rates: this.usage.rates(measurement),
+      rates,
       volumes: [...claims, ...local],
       files,
       details,

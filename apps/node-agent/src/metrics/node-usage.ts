@@ -35,11 +35,13 @@ export class NodeUsage {
   }
 
   /** Rates since the last report, which is 15 s old at most. Undefined for containers that have started since then. */
-  rates({ machine }: Measurement): CpuRates {
+  async measureWithRates(): Promise<{ measurement: Measurement; rates: CpuRates }> {
+    // Read first: a report that is published in the meantime may be newer than the measurement.
     const report = this.reporter.last;
+    const measurement = await this.measure();
     const before = new Map(report?.containers.map((usage) => [`${usage.podUid} ${usage.container}`, usage]));
-    const nodeRate = report === undefined ? undefined : rateOf(report.machine, sampleOf(machine));
-    return {
+    const nodeRate = report === undefined ? undefined : rateOf(report.machine, sampleOf(measurement.machine));
+    const rates: CpuRates = {
       ...(nodeRate === undefined ? {} : { machine: nodeRate }),
       of: ({ pod, containers }, name) => {
         const now = containers.find((container) => container.name === name);
@@ -48,6 +50,7 @@ export class NodeUsage {
         return rateOf(then, sampleOf(now));
       },
     };
+    return { measurement, rates };
   }
 }
 

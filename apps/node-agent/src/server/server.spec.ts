@@ -21,6 +21,7 @@ import { DirectorySizes } from '../metrics/directory-sizes';
 import { FileSystems } from '../metrics/file-systems';
 import { NodeMetrics } from '../metrics/node-metrics';
 import { NodeUsage } from '../metrics/node-usage';
+import { type UsageReporter } from '../metrics/usage-reporter';
 import { LocalNode } from '../node/local-node';
 import { measureHost } from '../node/node-info';
 import { NodePods } from '../node/node-pods';
@@ -54,6 +55,7 @@ describe("the node's HTTPS server", () => {
   const systemLogs = join(home, 'log');
   const clock = new FakeClock();
   const runtime = createFakeRuntime({ clock, random: () => 0.5 });
+  const reporter = stub<UsageReporter>({});
   /** An API that knows the token `prometheus`, whose user may get nodes/metrics. */
   const api = {
     create: async (_resource: unknown, { spec }: { spec: TokenReviewSpec & SubjectAccessReviewSpec }) => {
@@ -129,7 +131,7 @@ describe("the node's HTTPS server", () => {
     pods.byUid.set('u1', stub({ current: pod }));
     const { informers } = new FakeCluster().dependencies();
     node = new LocalNode(config, await measureHost(), api, informers, runtime, logger, stub({}), new PodAddressPool());
-    const usage = new NodeUsage(runtime, stub({}));
+    const usage = new NodeUsage(runtime, reporter);
     const metrics = new NodeMetrics(
       config,
       runtime,
@@ -292,6 +294,19 @@ describe("the node's HTTPS server", () => {
     expect((await get('/metrics/resource')).body).toContain(
       'container_memory_working_set_bytes{container="main",namespace="default",pod="web"}',
     );
+  });
+
+  it('has a CPU rate although a newer report is published during the request', async () => {
+    const stats = await runtime.machineStats();
+    const reportAt = (time: number) => {
+      reporter.last = { node: 'n1', machine: stub({ time, cpuNanoseconds: 0 }), containers: [] };
+    };
+    reportAt(stats.timestamp - 10_000);
+    jest.spyOn(runtime, 'machineStats').mockImplementationOnce(async () => {
+      reportAt(stats.timestamp + 1);
+      return { ...stats, cpuNanoseconds: 5e9 };
+    });
+    expect(JSON.parse((await get('/stats/summary')).body).node.cpu.usageNanoCores).toBe(5e8);
   });
 
   const connect = (path: string, protocol: string): WebSocket =>
