@@ -198,15 +198,19 @@ export class RealAdministrator {
     await this.cluster.machines.inject('powerOn', hosts);
   }
 
-  private async join(host: string, client: string): Promise<void> {
+  private async join(host: string, client: string): Promise<Result | undefined> {
     const [token] = /nestor1:\S+/.exec((await this.type(client, 'nestor server token')).output) ?? [];
-    if (token !== undefined) await this.type(host, `nestor server join ${token}`);
+    return token === undefined ? undefined : this.type(host, `nestor server join ${token}`);
   }
 
-  /** On a machine that has left the cluster, `repair` advises a join. */
+  /** On a machine that has left the cluster, `repair` advises a join, and that may advise deleting the old node first. */
   private async repair(host: string, line: string, client: string): Promise<void> {
     const { output } = await this.type(host, line);
-    if (/there is no server .*nestor server join/.test(output)) await this.join(host, client);
+    if (!/there is no server .*nestor server join/.test(output)) return;
+    const joined = await this.join(host, client);
+    if (!joined?.output.includes(`the cluster has a node ${host}; delete it with kubectl`)) return;
+    await this.type(client, `kubectl delete node ${host}`);
+    await this.join(host, client);
   }
 
   /** Starts a machine, and joins it unless it is a server. One that still has the files of a former server is repaired instead. */
