@@ -105,8 +105,8 @@ describe('rankForEviction', () => {
 });
 
 describe('PressureEvictor', () => {
-  /** Runs for a minute on a disk of 1000 MiB. Sizes are in MiB. */
-  async function stepsWith({ free, garbage }: { free: number; garbage: number }): Promise<string[]> {
+  /** Runs for a minute on a disk of 1000 MiB. Sizes are in MiB. A user deletes `stoppedClaim` during a count, after half a minute. */
+  async function stepsWith({ free = 0, garbage = 0, stoppedClaim = 0 }): Promise<string[]> {
     const clock = new FakeClock();
     const steps: string[] = [];
     const sizes = new Map([
@@ -118,7 +118,7 @@ describe('PressureEvictor', () => {
     const pressure = new NodePressure({ eviction: policyOf() });
     const meter = stub<ResourceMeter>({
       observe: () => Promise.resolve(disk(free * Mi)),
-      diskLevels: () => Promise.resolve([]),
+      diskLevels: async () => [{ unit: 'usedBytes', available: free * Mi, threshold: 100 * Mi, margin: 200 * Mi }],
       consumers: (pods) =>
         Promise.resolve(
           pods.map((one) => {
@@ -137,6 +137,16 @@ describe('PressureEvictor', () => {
       },
     });
     const collectImages = async () => void ([free, garbage] = [free + garbage, 0]);
+    const deletionAt = clock.monotonic() + 30_000;
+    const claims = {
+      hasStoppedFillers: stoppedClaim > 0,
+      running: undefined,
+      check: async () => {
+        if (!claims.hasStoppedFillers || clock.monotonic() < deletionAt) return;
+        free += stoppedClaim;
+        claims.hasStoppedFillers = false;
+      },
+    };
     const evictor = new PressureEvictor(
       testConfig(),
       { collectImages },
@@ -149,7 +159,7 @@ describe('PressureEvictor', () => {
       meter,
       pods,
       stub({ makeRoom: () => Promise.resolve() }),
-      stub({ check: () => Promise.resolve(), hasStoppedFillers: false, running: undefined }),
+      stub(claims),
     );
     evictor.onApplicationBootstrap();
     await clock.advance(60_000);
@@ -160,6 +170,13 @@ describe('PressureEvictor', () => {
 
   it('evicts no pod if removing garbage is enough', async () => {
     expect(await stepsWith({ free: 50, garbage: 50 })).toEqual(['DiskPressure']);
+  });
+
+  it.each([
+    [60, []],
+    [10, ['DiskPressure', '']],
+  ])('leaves no pressure when a stopped claim is emptied with %i MiB free', async (free, steps) => {
+    expect(await stepsWith({ free, stoppedClaim: 400 })).toEqual(steps);
   });
 
   it('evicts no more pods than necessary', async () => {

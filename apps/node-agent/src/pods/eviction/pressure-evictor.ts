@@ -94,15 +94,19 @@ export class PressureEvictor implements OnApplicationBootstrap, OnModuleDestroy 
   private async check(): Promise<Shortage | undefined> {
     const { meter, clock, claims } = this;
     const before = this.pressure.conditions.toSorted().join();
-    const observations = await meter.observe();
+    const wasContained = claims.hasStoppedFillers;
+    let observations = await meter.observe();
     const levels = await meter.diskLevels(observations);
     // Below a threshold, the writers of claims stop first. A count that is in progress may be too old for that.
     if (levels.some(({ available, threshold }) => available < threshold)) {
       const checked = claims.check(levels).then(() => claims.check(levels));
       await this.atMost(cleanupTimeoutMs, checked);
+      // Files may have been deleted during the count.
+      observations = await meter.observe();
     } else void claims.check(levels);
-    if (claims.hasStoppedFillers) this.pressure.skipTransition('DiskPressure');
-    const share = claims.hasStoppedFillers ? containedShare : 1;
+    const isContained = wasContained || claims.hasStoppedFillers;
+    if (isContained) this.pressure.skipTransition('DiskPressure');
+    const share = isContained ? containedShare : 1;
     const shortage = this.pressure.update(observations, clock.monotonic(), share);
     const untilLowMs = levels.map(({ available, margin, unit }) => (available - margin) / writeRates[unit]);
     this.pauseMs = shortage ? periodMs : Math.max(shortestPauseMs, Math.min(periodMs, ...untilLowMs));
