@@ -71,7 +71,7 @@ describeWith(['nats', 'root'], 'a cluster of processes with hostile clients', ()
 
   beforeAll(async () => {
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=192m,mode=0700', 'nestor-test', disk]);
-    // Node 24 lets the young generation grow beyond 100 MB in a burst, which is most of the growth that these tests allow.
+    // On Node.js 24, V8's young generation can exceed 100 MB under load, which the memory check in `afterEach` would report as a leak.
     process.env['NODE_OPTIONS'] = `${process.env['NODE_OPTIONS'] ?? ''} --max-semi-space-size=16`;
     const one = Object.fromEntries([...electedApps, 'gateway'].map((app) => [app, 1]));
     cluster = await ProcessCluster.start({

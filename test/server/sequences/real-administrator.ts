@@ -203,7 +203,7 @@ export class RealAdministrator {
     return token === undefined ? undefined : this.type(host, `nestor server join ${token}`);
   }
 
-  /** On a machine that has left the cluster, `repair` advises a join, and that may advise deleting the old node first. */
+  /** Follows the error messages: if the machine has left the cluster, joins it again, and deletes a stale Node that blocks the join. */
   private async repair(host: string, line: string, client: string): Promise<void> {
     const { output } = await this.type(host, line);
     if (!/there is no server .*nestor server join/.test(output)) return;

@@ -36,7 +36,7 @@ export class NodeUsage {
 
   /** Rates since the last report, which is 15 s old at most. Undefined for containers that have started since then. */
   async measureWithRates(): Promise<{ measurement: Measurement; rates: CpuRates }> {
-    // Read first: a report that is published in the meantime may be newer than the measurement.
+    // A rate needs a baseline that is older than the sample, so take the last report before measuring.
     const report = this.reporter.last;
     const measurement = await this.measure();
     const before = new Map(report?.containers.map((usage) => [`${usage.podUid} ${usage.container}`, usage]));

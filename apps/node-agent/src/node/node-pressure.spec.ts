@@ -105,7 +105,10 @@ describe('rankForEviction', () => {
 });
 
 describe('PressureEvictor', () => {
-  /** Runs for a minute on a disk of 1000 MiB. Sizes are in MiB. A user deletes `stoppedClaim` during a count, after half a minute. */
+  /**
+   * Runs for a minute on a disk of 1000 MiB. Sizes are in MiB.
+   * `stoppedClaim` is the data in a PVC whose pods were evicted. A user deletes it after 30 s, while the node measures the PVC.
+   */
   async function stepsWith({ free = 0, garbage = 0, stoppedClaim = 0 }): Promise<string[]> {
     const clock = new FakeClock();
     const steps: string[] = [];

@@ -101,9 +101,10 @@ export class PressureEvictor implements OnApplicationBootstrap, OnModuleDestroy 
     if (levels.some(({ available, threshold }) => available < threshold)) {
       const checked = claims.check(levels).then(() => claims.check(levels));
       await this.atMost(cleanupTimeoutMs, checked);
-      // Files may have been deleted during the count.
+      // A user may have freed space while the claims were measured, and a stale value would set DiskPressure for minutes.
       observations = await meter.observe();
     } else void claims.check(levels);
+    // The reduced thresholds also apply to the check that lets the writers resume, because the disk may still be freeing the space.
     const isContained = wasContained || claims.hasStoppedFillers;
     if (isContained) this.pressure.skipTransition('DiskPressure');
     const share = isContained ? containedShare : 1;
