@@ -59,9 +59,9 @@ const gatewaySilenceMs = 5_000;
  * A heartbeat on `idleSubject` shows that the broker is alive, so it postpones the next ping by this long. With two unanswered
  * pings after that, a dead broker is detected in three seconds.
  */
-const pingAfterIdleMs = 1_100;
+const pingAfterIdleMs = scaleTimeout(1_100);
 /** A single server sends that heartbeat less often, and there is no other broker to move to. */
-const pingOnlyBrokerMs = 3_100;
+const pingOnlyBrokerMs = scaleTimeout(3_100);
 const failoverPingMs = scaleTimeout(950);
 
 /** The same limit as for HTTP bodies. It keeps recursive functions on messages from overflowing the stack. */

@@ -1,14 +1,14 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { gatewayTls, readKnownServers, type ServerAddress, storeUrl, withSelfFirst } from '#cluster';
 import { writeFileAtomically } from '#host';
-import { delay, jsonEquals, systemClock } from '#machinery';
+import { delay, jsonEquals, scaleTimeout, systemClock } from '#machinery';
 import { connectOperator, type StoreOperator } from '#store';
 import { type Logger } from '#telemetry';
 import { LocalServer, LOGGER, serverOf } from './local-server';
 
-const POLL_MS = 1_000;
+const POLL_MS = scaleTimeout(1_000);
 /** While the store has one member. A second one is a learner first, and needs some seconds to start. */
-const ALONE_POLL_MS = 4_000;
+const ALONE_POLL_MS = Math.max(POLL_MS, 4_000);
 
 /** The cluster's servers, which are the members of its store. Follows this server's member, and keeps a copy on the disk. */
 @Injectable()

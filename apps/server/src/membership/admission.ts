@@ -27,7 +27,7 @@ import {
 
 /** A learner whose supervisor is silent for this long has given up without saying so. */
 const ABANDONED_MS = scaleTimeout(60_000);
-const WATCH_MS = 2_000;
+const WATCH_MS = scaleTimeout(2_000);
 const DATAGRAMS = 3;
 
 /** The cluster's side of a join (`protocol.ts`). Every method checks the token. */

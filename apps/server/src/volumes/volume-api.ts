@@ -3,7 +3,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { createTransportClient, KubeconfigConnection, type ObjectClient } from '#client';
 import { readCredentials } from '#cluster';
 import { createWatchInformerFactory } from '#controller';
-import { ApiError, type Stored, systemClock, unlessAborted, waitAtMost } from '#machinery';
+import { ApiError, scaleTimeout, type Stored, systemClock, unlessAborted, waitAtMost } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type ReplicatedVolume, replicatedVolumes, wellFormed } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
@@ -12,7 +12,7 @@ import { installObjects, installSnapshotApi } from './install';
 
 const CHECK_MS = 2_000;
 const MAX_RETRY_MS = 6_000;
-const SYNC_MS = 10_000;
+const SYNC_MS = scaleTimeout(10_000);
 
 /** The supervisor's view of the ReplicatedVolumes. It keeps the last one while the API is down, so that replication goes on. */
 @Injectable()

@@ -1,4 +1,4 @@
-import { type Clock, jsonEquals, Semaphore, type Timer } from '#machinery';
+import { type Clock, jsonEquals, scaleTimeout, Semaphore, type Timer } from '#machinery';
 import { type Logger } from '#telemetry';
 import { tryConnect } from './try-connect';
 
@@ -14,14 +14,14 @@ export interface UnreachablePeersOptions {
   readonly connect?: typeof tryConnect;
 }
 
-const PERIOD_MS = 5_000;
+const PERIOD_MS = scaleTimeout(5_000);
 /** Long enough for one retransmission of the SYN. */
-const CONNECT_MS = 1_500;
+const CONNECT_MS = scaleTimeout(1_500);
 const CONCURRENT_CONNECTIONS = 128;
 /** A period checks this many reachable peers, and as many unreachable ones. Otherwise traffic would grow with the square of the nodes. */
 const PEERS_PER_PERIOD = 128;
 /** When the API is back, controllers need this long at most to remove the endpoints of lost machines. */
-const HANDOVER_MS = 60_000;
+const HANDOVER_MS = scaleTimeout(60_000);
 
 /**
  * Finds lost machines and pods while the control plane is down, because no controller removes their endpoints then. It sends nothing

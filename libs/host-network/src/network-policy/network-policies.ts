@@ -1,5 +1,5 @@
 import { type Pod, resources } from '#api';
-import { type DeepReadonly, type Timer, withTimeout } from '#machinery';
+import { type DeepReadonly, scaleTimeout, type Timer, withTimeout } from '#machinery';
 import { type RunningComponent } from '#telemetry';
 import { type PolicyEnforcer } from './policy-enforcer';
 import {
@@ -18,7 +18,7 @@ export interface NetworkPolicies extends RunningComponent {
 }
 
 /** How long a pod waits for its rules before the attempt to start it fails. */
-const LIMIT_MS = 10_000;
+const LIMIT_MS = scaleTimeout(10_000);
 /** When to look for rules of an earlier process, if there is no policy. Not at once, since that would delay the start of the cluster. */
 const CLEAN_UP_MS = 5000;
 

@@ -1,6 +1,6 @@
 import { type Endpoint, type EndpointSlice, type Node, resources, type Service, type ServiceCIDR } from '#api';
 import { type Informer, type InformerFactory } from '#controller';
-import { type DeepReadonly, type Timer, PeriodicTask } from '#machinery';
+import { type DeepReadonly, scaleTimeout, type Timer, PeriodicTask } from '#machinery';
 import {
   announcedAddresses,
   computeServiceRules,
@@ -84,7 +84,7 @@ const MIN_INTERVAL_MS = 50;
 const RETRY_MS = { first: 100, last: 30_000 };
 /** How often all settings of the host are checked, since other programs may change them. */
 const VERIFY_MS = 60_000;
-const QUICK_CHECK_MS = 10_000;
+const QUICK_CHECK_MS = scaleTimeout(10_000);
 const RULES_REFUSED = 'the rules for Services cannot be applied';
 /** Retry interval for node ports that another process uses, and for addresses that cannot be announced. */
 const INCOMPLETE_RETRY_MS = 5_000;

@@ -3,7 +3,7 @@ import { eventSubject, heartbeatSubject, idleSubject, inboxPrefix, nodeSubject, 
 import { componentLogSubject, logQueue, logReadySubject, logSubject } from '#bus/log-batches';
 import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
 import { type UserInfo } from '#kinds';
-import { ApiError, type Clock, badRequest, genericServerResponse, tryParseJson } from '#machinery';
+import { ApiError, type Clock, badRequest, genericServerResponse, scaleTimeout, tryParseJson } from '#machinery';
 import { type BusPermissions, issueBusToken } from '#pki';
 import { users as componentUsers } from '#process';
 import { authenticated } from '../../auth/authn/authenticator';
@@ -79,7 +79,7 @@ export function gatewayPermissions(user: string): BusPermissions {
   return {
     publish: ['nestor.event.>', processReportSubject(user)],
     subscribe: ['nestor.api.> gateway', 'nestor.event.>', processMetricsSubject, `${inboxPrefix(user)}.>`],
-    respondsWithinMs: 60_000,
+    respondsWithinMs: scaleTimeout(60_000),
   };
 }
 
@@ -124,7 +124,7 @@ function permissionsOf(user: UserInfo, actsAs: readonly string[], options: BusCr
   const monitorsNodes = actsAs.includes(componentUsers.controller('node-controller'));
   if (monitorsNodes) streams.push(heartbeatSubject('plain'), heartbeatSubject('receipt'));
   return {
-    ...(receivesLogs || monitorsNodes ? { respondsWithinMs: 60_000 } : {}),
+    ...(receivesLogs || monitorsNodes ? { respondsWithinMs: scaleTimeout(60_000) } : {}),
     publish,
     subscribe: [`${inboxPrefix(user.name)}.>`, idleSubject, ...new Set(streams)],
   };

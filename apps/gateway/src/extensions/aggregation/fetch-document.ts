@@ -1,4 +1,5 @@
 import { type UserInfo } from '#kinds';
+import { scaleTimeout } from '#machinery';
 import { type Backend } from '../proxy/backend';
 import { readBody } from '../proxy/read-body';
 import { type ExtensionServer } from './extension-server';
@@ -6,7 +7,7 @@ import { identityHeaders } from './identity-headers';
 
 /** The user as which the gateway itself calls extension API servers. */
 const aggregator: UserInfo = { name: 'system:kube-aggregator', groups: ['system:masters'] };
-const timeoutMs = 5000;
+const timeoutMs = scaleTimeout(5000);
 
 export interface FetchedDocument {
   readonly status: number;

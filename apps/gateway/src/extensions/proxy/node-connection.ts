@@ -7,14 +7,14 @@ import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { Inject, Injectable } from '@nestjs/common';
 import WebSocket from 'ws';
 import { type Node, type Pod, resources } from '#api';
-import { ApiError, type DeepReadonly, badRequest, goQuote, internalError, notFound } from '#machinery';
+import { ApiError, type DeepReadonly, badRequest, goQuote, internalError, notFound, scaleTimeout } from '#machinery';
 import { runsKubelet } from '#pods';
 import { type GatewayConfig } from '../../config';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { CONFIG } from '../../core/tokens';
 import { dial, maximumHeaderBytes, secure } from './backend';
 
-const connectMs = 10_000;
+const connectMs = scaleTimeout(10_000);
 
 /** Address of a node agent, from its Node object. */
 export interface AgentAddress {

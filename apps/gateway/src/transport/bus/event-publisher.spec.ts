@@ -81,7 +81,7 @@ it('continues every stream without a gap when the same gateway leads again', asy
 });
 
 describe('heartbeats', () => {
-  it('come every three seconds on an idle single server, and each second once it has a peer', async () => {
+  it('come every three seconds on an idle server that is alone or slow, and each second otherwise', async () => {
     const clock = new FakeClock();
     let isAlone = true;
     const publisherElector = () => ({ ...alwaysLeader(), isAlone: () => isAlone });
@@ -101,7 +101,10 @@ describe('heartbeats', () => {
       expect(await countBeats(6)).toBe(2);
       isAlone = false;
       expect(await countBeats(6)).toBe(6);
+      process.env['NESTOR_TIMEOUT_FACTOR'] = '10';
+      expect(await countBeats(6)).toBe(2);
     } finally {
+      delete process.env['NESTOR_TIMEOUT_FACTOR'];
       const ticks = setInterval(() => void clock.advance(100), 1);
       await set.stop().finally(() => clearInterval(ticks));
     }

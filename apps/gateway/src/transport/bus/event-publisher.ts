@@ -18,7 +18,7 @@ import {
   smallClusterNodes,
 } from '#bus';
 import { type LeaderElector, LoopSupervisor, withoutManagedFields } from '#controller';
-import { appendTo, type Clock, delay, getOrCreate, untilNextPeriod } from '#machinery';
+import { appendTo, type Clock, delay, getOrCreate, scaleTimeout, untilNextPeriod } from '#machinery';
 import { CacheFeed } from '../../core/cache/cache-feed';
 import { type CacheEvent } from '../../core/cache/resource-cache';
 import { ResourceTable } from '../../core/resources/resource-table';
@@ -287,7 +287,9 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
 
   private beatIdle(since: number): void {
     // With several servers, clients also take these heartbeats as a sign that their broker is alive.
-    if (this.elector.isAlone?.() && this.idleBeats++ % aloneBeatRatio !== 0) return;
+    // Slow machines send fewer, but enough for clients of 0.2.0, which have no timeout factor.
+    const ratio = this.elector.isAlone?.() ? aloneBeatRatio : Math.min(aloneBeatRatio, scaleTimeout(1));
+    if (ratio > 1 && this.idleBeats++ % ratio !== 0) return;
     const active = this.streams.filter(
       ({ stream: { subject, prev } }) => subject === leaseSubject || (subject === nodesSubject && prev > since),
     );
