@@ -64,9 +64,9 @@ export class TutorialLab {
   }
 
   /** Follows the tutorial's section "Create the cluster", with replicated volumes, and with Pebble as the CA. */
-  async createCluster(machine: VirtualMachine): Promise<void> {
+  async createCluster(machine: VirtualMachine, flags = ''): Promise<void> {
     const acmeFlags = this.pebble.flags.replace(this.pebble.caFile, '/etc/pebble.crt');
-    await machine.sh(`${step('Create the cluster').trim()} --replicated-volumes 1Gi ${acmeFlags}`);
+    await machine.sh(`${step('Create the cluster').trim()} --replicated-volumes 1Gi ${acmeFlags} ${flags}`);
     await machine.download('/var/lib/nestor/kubeconfig', join(this.lab.directory, 'admin.kubeconfig'));
   }
 

@@ -17,22 +17,27 @@ describeWith(['root', 'qemu', 'ip', 'busybox', 'dockerd', 'pebble'], 'two machin
   const kubectl = (args: string): Promise<string> => lab.onLaptop(`kubectl ${args}`, 'admin');
   const writeFile = (name: string): Promise<string> =>
     kubectl(`exec deployment/files -- busybox sh -c 'echo ${name} | busybox dd of=/www/${name} conv=fsync'`);
-  const fetchFile = (pod: string, name: string): Promise<string> =>
-    kubectl(`exec ${pod} -- busybox timeout 15 busybox wget -O- http://files.default.svc.cluster.local/${name}`);
-  const expectFile = async (name: string): Promise<void> =>
-    expect(await eventually(() => fetchFile('friend', name), WAIT_MS)).toBe(`${name}\n`);
+  const fetchArgs = (pod: string, name: string): string =>
+    `exec ${pod} -- busybox timeout 15 busybox wget -O- http://files.default.svc.cluster.local/${name}`;
+  const expectFile = async (name: string): Promise<void> => {
+    // Without the pause, the attempts take the CPU from a server that is starting.
+    const fetch = (): Promise<string> => kubectl(`${fetchArgs('friend', name)} || { sleep 20; false; }`);
+    expect(await eventually(fetch, WAIT_MS)).toBe(`${name}\n`);
+  };
   const expectStrangerDropped = (): Promise<void> =>
-    expect(fetchFile('stranger', 'early')).rejects.toThrow(/Connecting to .*exit code 143/s);
+    expect(kubectl(fetchArgs('stranger', 'early'))).rejects.toThrow(/Connecting to .*exit code 143/s);
 
   beforeAll(async () => {
     first = await lab.start();
-    [second] = await Promise.all([lab.install(2), lab.createCluster(first)]);
+    // The tutorial sets this later, with a restart that takes minutes under emulation.
+    await first.sh('echo "trustedNetworks: [10.0.0.12]" >cluster.yaml');
+    [second] = await Promise.all([lab.install(2), lab.createCluster(first, '--config cluster.yaml')]);
     await lab.deploy(first);
   });
   afterAll(() => lab.destroy());
 
   it('adds a second server, which serves the application too', async () => {
-    const output = await first.sh(step('Add two more servers'));
+    const output = await first.sh('sudo nestor server token');
     const [token = ''] = /nestor1:\S+/.exec(output) ?? [];
     await second.sh(step('Add two more servers', 1).replace('<token>', token));
     await lab.expectServed(second);
