@@ -1,4 +1,4 @@
-/** @needs much-cpu */
+/** @needs all-cpu */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -38,7 +38,8 @@ describeWith(['root', 'qemu', 'ip'], 'a server and a worker of 0.2.0 under syste
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), 'nestor-upgrade-'));
     await buildCommit(OLD_COMMIT, join(directory, 'old'));
-    server = await VirtualMachine.boot({ image: 'upgrade', index: 1, prepare });
+    // 0.2.0 has no NESTOR_TIMEOUT_FACTOR. Its controllers lose their Leases if they wait a few seconds for a CPU.
+    server = await VirtualMachine.boot({ image: 'upgrade', index: 1, processors: 2, prepare });
     worker = await VirtualMachine.boot({ image: 'upgrade', index: 2, prepare });
     await onBoth('systemctl disable --now nats-server');
     await server.sh(`nestor server init --address ${server.address}`);
