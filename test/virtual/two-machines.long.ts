@@ -20,7 +20,7 @@ describeWith(['root', 'qemu', 'ip', 'busybox', 'dockerd', 'pebble'], 'two machin
   const fetchArgs = (pod: string, name: string): string =>
     `exec ${pod} -- busybox timeout 15 busybox wget -O- http://files.default.svc.cluster.local/${name}`;
   const expectFile = async (name: string): Promise<void> => {
-    // Without the pause, the attempts take the CPU from a server that is starting.
+    // Sleep between retries: a tight loop of kubectl exec slows down an emulated API server while it starts.
     const fetch = (): Promise<string> => kubectl(`${fetchArgs('friend', name)} || { sleep 20; false; }`);
     expect(await eventually(fetch, WAIT_MS)).toBe(`${name}\n`);
   };
@@ -29,7 +29,7 @@ describeWith(['root', 'qemu', 'ip', 'busybox', 'dockerd', 'pebble'], 'two machin
 
   beforeAll(async () => {
     first = await lab.start();
-    // The tutorial sets this later, with a restart that takes minutes under emulation.
+    // Open the firewall for host2 at init. Changing trustedNetworks later restarts the server, which takes minutes in QEMU.
     await first.sh('echo "trustedNetworks: [10.0.0.12]" >cluster.yaml');
     [second] = await Promise.all([lab.install(2), lab.createCluster(first, '--config cluster.yaml')]);
     await lab.deploy(first);

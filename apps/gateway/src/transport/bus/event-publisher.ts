@@ -287,7 +287,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
 
   private beatIdle(since: number): void {
     // With several servers, clients also take these heartbeats as a sign that their broker is alive.
-    // Slow machines send fewer, but enough for clients of 0.2.0, which have no timeout factor.
+    // NESTOR_TIMEOUT_FACTOR lengthens the interval to 3 s at most, because informers of 0.2.0 assume lost events after 5 s of silence.
     const ratio = this.elector.isAlone?.() ? aloneBeatRatio : Math.min(aloneBeatRatio, scaleTimeout(1));
     if (ratio > 1 && this.idleBeats++ % ratio !== 0) return;
     const active = this.streams.filter(
