@@ -7,7 +7,7 @@ import { findBreakingChanges } from './compare';
 import { InterfaceRecord } from './record';
 
 /** The version that released.txt describes. */
-const RELEASED = '0.2.0';
+const RELEASED = '0.3.0';
 /** Reported changes that break no user, each with the reason. */
 const HARMLESS: Readonly<Record<string, string>> = {};
 
