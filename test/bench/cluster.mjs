@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
+import { Api, until } from './distributed/api.mjs';
 import { residentMegabytes } from './process-usage.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '../..');
@@ -60,31 +61,15 @@ export class Cluster {
       if (this.process.exitCode !== null) throw new Error(`nestor ended:\n${this.output}`);
       await sleep(10);
     }
-    const config = parse(readFileSync(join(this.home, 'kubeconfig'), 'utf8'));
-    const decode = (text) => Buffer.from(text, 'base64');
-    const { user } = config.users[0];
-    this.server = config.clusters[0].cluster.server;
-    this.agent = new https.Agent({
-      keepAlive: true,
-      ca: decode(config.clusters[0].cluster['certificate-authority-data']),
-      cert: decode(user['client-certificate-data']),
-      key: decode(user['client-key-data']),
-    });
+    const kubeconfig = readFileSync(join(this.home, 'kubeconfig'), 'utf8');
+    this.server = parse(kubeconfig).clusters[0].cluster.server;
+    this.api = new Api(this.server, kubeconfig);
+    this.agent = this.api.agent;
     return this;
   }
 
   call(method, path, body) {
-    return new Promise((resolve, reject) => {
-      const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
-      const headers = body === undefined ? {} : { 'content-type': type };
-      const request = https.request(`${this.server}${path}`, { method, agent: this.agent, headers }, (response) => {
-        let text = '';
-        response.setEncoding('utf8').on('data', (chunk) => (text += chunk));
-        response.on('end', () => (response.statusCode < 300 ? resolve(JSON.parse(text)) : reject(new Error(text))));
-      });
-      request.on('error', reject);
-      request.end(body === undefined ? undefined : JSON.stringify(body));
-    });
+    return this.api.call(method, path, body);
   }
 
   /** Resolves when a watch from now on has reported `count` new objects. */
@@ -109,15 +94,8 @@ export class Cluster {
   }
 
   /** @param intervalMs long for long waits, because each probe takes CPU time of the cluster */
-  async until(probe, limitMs = 60_000, intervalMs = 10) {
-    for (const start = performance.now(); performance.now() - start < limitMs; await sleep(intervalMs)) {
-      try {
-        if (await probe()) return;
-      } catch {
-        // The server does not respond yet.
-      }
-    }
-    throw new Error('timed out waiting for the cluster');
+  until(probe, limitMs = 60_000, intervalMs = 10) {
+    return until(probe, limitMs, intervalMs);
   }
 
   /** CPU time of all threads since the start, with a resolution of 10 ms. */

@@ -3,16 +3,15 @@
 //   node test/bench/idle.bench.mjs [part of a cluster's name …]
 //   KUBE_APISERVER   path of a kube-apiserver to compare with, beside kube-controller-manager and kube-scheduler; needs etcd in the PATH
 import { spawn, spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { transformSync } from '@swc/core';
 import { startNestor, startUpstream } from './api/servers.mjs';
 import { deployment, report } from './cluster.mjs';
 import { startProcesses } from './distributed/clusters.mjs';
 import { image } from './pods.mjs';
 import { cpuMilliseconds } from './process-usage.mjs';
+import { requireHelper } from './typescript.mjs';
 
 if (process.getuid?.() !== 0 || spawnSync('nats-server', ['--version']).error !== undefined) {
   process.stdout.write('SKIPPED: the simulated machines need root and nats-server\n');
@@ -20,13 +19,7 @@ if (process.getuid?.() !== 0 || spawnSync('nats-server', ['--version']).error !=
 }
 
 const MINUTE_MS = 60_000;
-const require = createRequire(import.meta.url);
-// The lab is written in TypeScript.
-require.extensions['.ts'] = (module, filename) => {
-  const options = { filename, swcrc: false, jsc: { target: 'es2022' }, module: { type: 'commonjs' } };
-  module._compile(transformSync(readFileSync(filename, 'utf8'), options).code, filename);
-};
-const lab = await require('../server/servers-lab.ts').ServersLab.create(5);
+const lab = await requireHelper('../server/servers-lab.ts').ServersLab.create(5);
 const stops = [() => lab.destroy()];
 
 // Each of these functions starts a cluster, and resolves with a function that returns its CPU time in milliseconds.

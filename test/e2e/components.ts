@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Etcd3 } from 'etcd3';
 import { components } from '../../apps/components';
-import { ManagedProcess } from '../processes/cluster/managed-process';
+import { ManagedProcess } from '../tools/managed-process';
 import { eventually } from '../tools/eventually';
 import { freePorts } from '../tools/free-ports';
 import { NestorCluster } from '../tools/nestor';

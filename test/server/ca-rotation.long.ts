@@ -27,7 +27,7 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'nestor pki rotate-ca under load', (
   beforeAll(async () => {
     lab = await ServersLab.create(4);
     await lab.formCluster('', ['host1', 'host2', 'host3']);
-    workerCommand = /nestor node join .*/.exec(await lab.sh('host1', 'nestor token create'))![0];
+    workerCommand = await lab.workerCommand();
     await startWorker();
     await eventually(() => kubectl('wait --for=condition=Ready node/host4'), START_MS);
     await kubectl(`apply -f ${join(__dirname, '../../examples/hello')}`);

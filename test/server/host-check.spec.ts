@@ -116,14 +116,14 @@ describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'the check of a machine
     });
 
     it("refuses a server and a worker for what the cluster's settings need", async () => {
-      const [worker] = /nestor node join .*/.exec(await lab.sh('host1', 'nestor token create'))!;
+      const worker = await lab.workerCommand();
       uninstall('perl', 'wg');
       for (const command of [`nestor server join ${token}`, worker])
         expect(await expectRefusal(command)).toContain('apt-get install -y perl-base wireguard-tools --');
     });
 
     it('tells an ordinary user to use sudo', async () => {
-      const [worker] = /nestor node join .*/.exec(await lab.sh('host1', 'nestor token create'))!;
+      const worker = await lab.workerCommand();
       const asUser = 'HOME=/nonexistent setpriv --reuid 1000 --regid 1000 --clear-groups';
       expect(await expectRefusal(`${asUser} ${worker}`)).toMatch(/needs root; run the command with sudo\n$/);
       for (const command of ['status', 'token create'])

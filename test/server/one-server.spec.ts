@@ -25,9 +25,7 @@ describeWith(
     function run({ host, script }: { host: string; script: string }): Promise<string> {
       const asUser = `cd ${home}/shop; export HOME=${home} KUBECONFIG=${home}/prod.kubeconfig CURL_CA_BUNDLE=${pebble.rootFile}
       setpriv --reuid 65534 --regid 65534 --clear-groups sh -e <<'END'\n${script}\nEND`;
-      return lab.sh(host, host === 'host4' ? asUser : `cd /var/lib\n${script}`).catch((error: Error) => {
-        throw new Error(`${error.message}\n${lab.logs()}`);
-      });
+      return lab.sh(host, host === 'host4' ? asUser : `cd /var/lib\n${script}`).catch(lab.throwWithLogs);
     }
     const follow = (heading: string, index = 0): Promise<string> => run(documentedSteps(page, heading)[index]!);
     const onLaptop = (script: string): Promise<string> => run({ host: 'host4', script });

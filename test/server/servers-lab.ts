@@ -1,25 +1,15 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  chmodSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { removeDirectory } from '#host';
 import { healthPorts, sharingProcesses } from '#cluster';
 import { type ClusterStatus } from '../../apps/server';
-import { Machine, removeCgroups } from '../engine/network/machine';
+import { removeCgroups } from '../engine/network/machine';
 import { NamespaceLab } from '../engine/network/namespace-lab';
 import { eventually } from '../tools/eventually';
 import { kubectlPath } from '../tools/kubernetes-clients';
+import { errorWithLogs, logTail } from '../tools/logs';
 import { linkDocumentedPrograms } from './documented-programs';
 
 const checkout = join(__dirname, '../..');
@@ -94,10 +84,8 @@ export class HostCommand {
  *             └─ …
  */
 export class ServersLab extends NamespaceLab {
-  readonly directory = mkdtempSync(join(tmpdir(), 'nestor-servers-'));
   /** The supervisors that `init`, `join` and `startServer` have started, by host. */
   readonly supervisors = new Map<string, HostCommand>();
-  private readonly machines = new Map<string, Machine>();
   private readonly clusterNames = new Set<string>();
 
   private constructor(
@@ -108,18 +96,9 @@ export class ServersLab extends NamespaceLab {
   }
 
   /** @param count up to nine */
-  static async create(count: number, options: LabOptions = {}): Promise<ServersLab> {
-    const lab = new ServersLab(
-      Array.from({ length: count }, (_, index) => `host${index + 1}`),
-      options,
-    );
-    try {
-      await lab.build();
-      return lab;
-    } catch (error) {
-      await lab.destroy();
-      throw error;
-    }
+  static create(count: number, options: LabOptions = {}): Promise<ServersLab> {
+    const hosts = Array.from({ length: count }, (_, index) => `host${index + 1}`);
+    return new ServersLab(hosts, options).setUp();
   }
 
   static ipOf(host: string): string {
@@ -178,6 +157,17 @@ export class ServersLab extends NamespaceLab {
     for (const host of others) await this.join(host, token);
   }
 
+  /** The `nestor node join` command that host1 prints, with a new token. */
+  async workerCommand(): Promise<string> {
+    return /nestor node join .*/.exec(await this.sh('host1', 'nestor token create'))![0];
+  }
+
+  /** The hosts that have this IPv4 address now. */
+  async holdersOf(address: string, hosts = this.hosts): Promise<string[]> {
+    const shown = await Promise.all(hosts.map((host) => this.must(host, 'ip -4 address show')));
+    return hosts.filter((_, index) => shown[index]?.includes(` ${address}/`));
+  }
+
   /** Resolves when an engine of its own runs on the host. */
   async startDocker(host: string): Promise<void> {
     await this.sh(host, 'mkdir -p /run/programs; ln -sf $(which docker iptables ip6tables) /run/programs');
@@ -228,9 +218,8 @@ export class ServersLab extends NamespaceLab {
 
   /** Boots a host that has crashed, without starting its server. */
   async boot(host: string): Promise<void> {
-    const directory = join(this.directory, host);
-    this.machines.set(host, await Machine.boot({ name: host, network: this.namespace(host), directory, isBare: true }));
-    const units = join(directory, 'units');
+    await this.bootMachine(host, true);
+    const units = join(this.directory, host, 'units');
     await this.sh(host, `mkdir -p ${units}/system /run/systemd/system; mount --bind ${units} /etc/systemd`);
     await this.machine(host).run('sh', '-ec', UNLOAD_BR_NETFILTER);
     if (this.options.hasDisks) await this.mountDisk(host);
@@ -271,13 +260,9 @@ export class ServersLab extends NamespaceLab {
     );
   }
 
-  async setCable(host: string, state: 'up' | 'down'): Promise<void> {
-    await this.must('switch', `ip link set to-${host} ${state}`);
-  }
-
   /** The last lines of the logs of all servers. */
   logs(lines = 10): string {
-    const tail = (name: string, text: string): string => `── ${name}\n${text.split('\n').slice(-lines).join('\n')}`;
+    const tail = (name: string, text: string): string => logTail(name, text, lines);
     const ofProcesses = this.hosts.flatMap((host) => {
       const folder = this.path(host, 'server/logs');
       const files = existsSync(folder) ? readdirSync(folder) : [];
@@ -291,9 +276,13 @@ export class ServersLab extends NamespaceLab {
     ].join('\n');
   }
 
+  readonly throwWithLogs = (error: unknown): never => {
+    throw errorWithLogs(error, this.logs());
+  };
+
   override async destroy(): Promise<void> {
     this.noteClusterNames();
-    await Promise.all([...this.machines.values()].map((machine) => machine.powerOff()));
+    await super.destroy();
     // The hosts share the cgroups of this machine.
     for (const hierarchy of ['', ...readdirSync('/sys/fs/cgroup')]) {
       for (const name of this.clusterNames) {
@@ -301,8 +290,6 @@ export class ServersLab extends NamespaceLab {
         if (existsSync(cgroup)) await eventually(() => removeCgroups(cgroup));
       }
     }
-    await super.destroy();
-    rmSync(this.directory, { recursive: true, force: true });
   }
 
   private diskOf(host: string): string {
@@ -332,15 +319,7 @@ export class ServersLab extends NamespaceLab {
     return command;
   }
 
-  machine(host: string): Machine {
-    const machine = this.machines.get(host);
-    if (machine === undefined) throw new Error(`no machine ${host}`);
-    return machine;
-  }
-
-  private async build(): Promise<void> {
-    // Pods and PostgreSQL run as other users.
-    chmodSync(this.directory, 0o711);
+  protected async build(): Promise<void> {
     mkdirSync(join(this.directory, 'bin'));
     symlinkSync(join(checkout, 'bin/nestor'), join(this.directory, 'bin/nestor'));
     symlinkSync(await kubectlPath('v36'), join(this.directory, 'bin/kubectl'));
@@ -350,13 +329,10 @@ export class ServersLab extends NamespaceLab {
     mkdirSync(join(this.directory, 'entry'));
     const entry = `#!/bin/sh\nlab=${this.directory}\nPATH=\${PATH%%$lab/entry:*}$lab/bin:$lab/programs:/run/programs exec $lab/bin/nestor "$@"`;
     writeFileSync(join(this.directory, 'entry/nestor'), entry, { mode: 0o755 });
-    await this.add('switch');
-    await this.must('switch', 'ip link add br0 type bridge; ip link set br0 up');
+    await this.addSwitch();
     for (const host of this.hosts) {
       await this.add(host);
-      await this.link(host, 'switch', `to-${host}`);
-      await this.must('switch', `ip link set to-${host} master br0`);
-      await this.must(host, `ip addr add ${ServersLab.ipOf(host)}/24 dev eth0; ip route add default via 10.0.0.1`);
+      await this.plug(host, ServersLab.ipOf(host), '10.0.0.1');
       await this.boot(host);
     }
   }

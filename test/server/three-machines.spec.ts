@@ -64,9 +64,7 @@ describeWith(
     afterAll(() => lab?.destroy());
 
     async function run({ host, script }: { host: string; script: string }): Promise<string> {
-      const output = await lab.sh(host, script.replace('<token>', token)).catch((error: Error) => {
-        throw new Error(`${error.message}\n${lab.logs()}`);
-      });
+      const output = await lab.sh(host, script.replace('<token>', token)).catch(lab.throwWithLogs);
       token = /nestor1:\S+/.exec(output)?.[0] ?? token;
       return output;
     }

@@ -14,10 +14,7 @@ const REQUESTS_PER_SECOND = 10;
 describeWith(['nats', 'root', 'nft', 'ip'], 'the visitors of a single server', () => {
   let lab: ServersLab;
   const file = (name: string): string => join(lab.directory, name);
-  const sh = (command: string): Promise<string> =>
-    lab.sh('host1', command).catch((error: Error) => {
-      throw new Error(`${error.message}\n${lab.logs()}`);
-    });
+  const sh = (command: string): Promise<string> => lab.sh('host1', command).catch(lab.throwWithLogs);
   const curl = (address = '10.0.0.11'): string =>
     `curl -fsS -m 20 --connect-timeout 4 -w '\\n' --no-buffer --cacert ${file('tls.crt')} --resolve 'shop.test:443:${address}' https://shop.test`;
   const pids = (names = 'ingress|dns'): Promise<string> => sh(`pgrep -f '[n]estor run (${names})' || true`);

@@ -5,6 +5,18 @@ import { parse } from 'yaml';
 
 const decode = (text) => Buffer.from(text, 'base64');
 
+/** Repeats `probe` until it returns something true. Unlike `eventually` of the tests, it keeps its interval, so that times are exact. */
+export async function until(probe, limitMs, intervalMs) {
+  for (const start = performance.now(); performance.now() - start < limitMs; await sleep(intervalMs)) {
+    try {
+      if (await probe()) return;
+    } catch {
+      // The server does not respond yet.
+    }
+  }
+  throw new Error('timed out waiting for the cluster');
+}
+
 export class Api {
   constructor(server, kubeconfig) {
     const config = parse(kubeconfig);
@@ -60,15 +72,8 @@ export class Api {
     });
   }
 
-  async until(probe, limitMs = 120_000) {
-    for (const start = performance.now(); performance.now() - start < limitMs; await sleep(20)) {
-      try {
-        if (await probe()) return;
-      } catch {
-        // The server does not respond yet.
-      }
-    }
-    throw new Error('timed out waiting for the cluster');
+  until(probe, limitMs = 120_000) {
+    return until(probe, limitMs, 20);
   }
 
   close() {

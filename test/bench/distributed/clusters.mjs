@@ -1,15 +1,18 @@
 // Starts the two clusters of the comparison: all components in one process, and each component in a separate process, connected
 // by NATS with mutual TLS. Both have their store on disk and simulated pods.
-import { execFileSync, fork, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../free-ports.mjs';
 import { residentMegabytes } from '../process-usage.mjs';
+import { requireHelper } from '../typescript.mjs';
+import { until } from './api.mjs';
+
+const { ComponentKeys } = requireHelper('../tools/component-keys.ts');
+const { ProcessGroup } = requireHelper('../tools/process-group.ts');
 
 const here = dirname(fileURLToPath(import.meta.url));
 const root = join(here, '../../..');
@@ -27,31 +30,29 @@ export async function ask(child, message) {
   return response;
 }
 
-class Processes {
-  directory = mkdtempSync(join(tmpdir(), 'nestor-bench-'));
+class Processes extends ProcessGroup {
+  /** The `ChildProcess` of each process, by name. */
   children = new Map();
 
-  /** Starts a process whose output goes to `<name>.log`. @param channels more entries of `stdio` */
-  run(name, [program, ...args], env = {}, channels = []) {
-    const log = openSync(join(this.directory, `${name}.log`), 'a');
-    const child = spawn(program, args, {
-      env: { PATH: process.env.PATH, NESTOR_TIMEOUT_FACTOR: process.env.NESTOR_TIMEOUT_FACTOR, ...env },
-      stdio: ['ignore', log, log, ...channels],
-    });
-    this.children.set(name, child);
-    return child;
+  /** Starts a process, and returns its `ChildProcess`. */
+  run(name, command, settings = {}, hasIpc = false) {
+    // The flags of the benchmark's own process must not change what it measures.
+    const env = {
+      NODE_OPTIONS: undefined,
+      KUBECONFIG: undefined,
+      NESTOR_TIMEOUT_FACTOR: process.env.NESTOR_TIMEOUT_FACTOR,
+      ...settings,
+    };
+    const added = this.add({ name, command, env, hasIpc });
+    added.start();
+    this.children.set(name, added.child);
+    return added.child;
   }
 
-  async stop() {
-    for (const child of [...this.children.values()].reverse()) {
-      if (child.exitCode !== null || child.signalCode !== null) continue;
-      const exited = once(child, 'exit');
-      child.kill('SIGTERM');
-      const limit = setTimeout(() => child.kill('SIGKILL'), 20_000);
-      await exited;
-      clearTimeout(limit);
-    }
-    rmSync(this.directory, { recursive: true, force: true });
+  /** Starts a script of this folder, which exchanges messages with the benchmark. Prints its log if it fails. */
+  fork(name, script, settings) {
+    const child = this.run(name, [process.execPath, join(here, script)], { ...process.env, ...settings }, true);
+    return child.once('exit', (code) => code && process.stderr.write(this.get(name).log));
   }
 
   /** Resident memory in megabytes, by process. */
@@ -61,18 +62,14 @@ class Processes {
   }
 }
 
-export async function startOneProcess() {
+export function startOneProcess() {
   const cluster = new Processes();
-  try {
-    const env = { ...process.env, BENCH: JSON.stringify({ directory: join(cluster.directory, 'data'), nodes: NODES }) };
-    const child = fork(join(here, 'one-process.mjs'), { env });
-    cluster.children.set('nestor', child);
+  return cluster.setUp(async () => {
+    const BENCH = JSON.stringify({ directory: join(cluster.directory, 'data'), nodes: NODES });
+    const child = cluster.fork('nestor', 'one-process.mjs', { BENCH });
     const [{ server, kubeconfig }] = await once(child, 'message');
-    return Object.assign(cluster, { server, kubeconfig, informers: async () => child });
-  } catch (error) {
-    await cluster.stop();
-    throw error;
-  }
+    Object.assign(cluster, { server, kubeconfig, informers: async () => child });
+  });
 }
 
 /**
@@ -84,7 +81,7 @@ export async function startOneProcess() {
  * @param brokers how many NATS servers to start, in a mesh. Replicas listen on 127.0.0.1, 127.0.0.2 and so on.
  * @param pingSeconds replaces the `ping_interval` of a mesh
  */
-export async function startProcesses({
+export function startProcesses({
   nodes = NODES,
   spareNodes = [],
   usesEtcd = false,
@@ -94,22 +91,11 @@ export async function startProcesses({
   pingSeconds,
 } = {}) {
   const cluster = new Processes();
-  try {
+  return cluster.setUp(async () => {
     const names = Array.from({ length: nodes }, (_, i) => `node-${i}`);
     const ports = await freePorts(8 + gateways + elected.length + nodes);
-    return await startOn(cluster, ports, {
-      nodes: names,
-      spareNodes,
-      usesEtcd,
-      settings,
-      gateways,
-      brokers,
-      pingSeconds,
-    });
-  } catch (error) {
-    await cluster.stop();
-    throw error;
-  }
+    await startOn(cluster, ports, { nodes: names, spareNodes, usesEtcd, settings, gateways, brokers, pingSeconds });
+  });
 }
 
 function listReplicas(name, count) {
@@ -136,17 +122,7 @@ async function startOn(cluster, ports, { nodes, spareNodes, usesEtcd, settings, 
   const init = ['pki', 'init', '--directory', pki, '--gateway-host', joinHosts(gateways), '--node', allNodes.join(',')];
   if (brokers.length > 1) init.push('--nats-route', joinHosts(brokers));
   execFileSync(join(root, 'bin/nestor'), [...init, '--server', server, '--nats-port', String(nats)], { stdio: 'pipe' });
-  const file = (folder, name) => join(pki, folder, name);
-  const tls = (folder, base = 'tls') => ({
-    TLS_CA_FILE: file(folder, 'ca.crt'),
-    TLS_CERT_FILE: file(folder, `${base}.crt`),
-    TLS_KEY_FILE: file(folder, `${base}.key`),
-  });
-  const serving = (folder) => ({
-    SERVING_CERT_FILE: file(folder, 'tls.crt'),
-    SERVING_KEY_FILE: file(folder, 'tls.key'),
-    CLIENT_CA_FILE: file(folder, 'ca.crt'),
-  });
+  const keys = new ComponentKeys(pki);
   const ready = [];
   const app = (name, env, path = name) => {
     const health = `127.0.0.1:${healthPorts.pop()}`;
@@ -154,7 +130,7 @@ async function startOn(cluster, ports, { nodes, spareNodes, usesEtcd, settings, 
     cluster.run(name, command, { HEALTH_ADDRESS: health, ...settings, ...env });
     ready.push([name, `http://${health}/readyz`]);
   };
-  const natsConfig = readFileSync(file('nats', 'nats.conf'), 'utf8')
+  const natsConfig = readFileSync(keys.file('nats', 'nats.conf'), 'utf8')
     .replaceAll(':6222"', `:${natsRoutes}"`)
     .replace(/ping_interval: .*/, (line) => (pingSeconds ? `ping_interval: "${pingSeconds}s"` : line));
   for (const { name, host } of brokers) {
@@ -169,38 +145,30 @@ async function startOn(cluster, ports, { nodes, spareNodes, usesEtcd, settings, 
       ETCD_LISTEN_CLIENT_URLS: `https://127.0.0.1:${store}`,
       ETCD_ADVERTISE_CLIENT_URLS: `https://127.0.0.1:${store}`,
       ETCD_LISTEN_PEER_URLS: `http://127.0.0.1:${storePeer}`,
-      ETCD_CERT_FILE: file('store', 'tls.crt'),
-      ETCD_KEY_FILE: file('store', 'tls.key'),
-      ETCD_TRUSTED_CA_FILE: file('store', 'ca.crt'),
+      ETCD_CERT_FILE: keys.file('store', 'tls.crt'),
+      ETCD_KEY_FILE: keys.file('store', 'tls.key'),
+      ETCD_TRUSTED_CA_FILE: keys.file('store', 'ca.crt'),
       ETCD_CLIENT_CERT_AUTH: 'true',
     });
   } else {
-    app('store', { STORE_DATA_DIR: storeDir, LISTEN_ADDRESS: `127.0.0.1:${store}`, ...serving('store') });
+    app('store', { STORE_DATA_DIR: storeDir, LISTEN_ADDRESS: `127.0.0.1:${store}`, ...keys.serving('store') });
   }
   const gatewaySettings = {
-    ...tls('gateway', 'client'),
-    ...serving('gateway'),
+    ...keys.gateway(),
     NATS_URL: brokers.map(({ host }) => `tls://${host}:${nats}`).join(','),
-    NATS_ACCOUNT_SEED_FILE: file('gateway', 'bus-account.seed'),
     STORE_ENDPOINTS: `https://127.0.0.1:${store}`,
     ADVERTISE_ADDRESS: '127.0.0.1',
-    SERVICE_ACCOUNT_KEY_FILE: file('gateway', 'service-account.key'),
-    KUBELET_CLIENT_CERT_FILE: file('gateway', 'kubelet-client.crt'),
-    KUBELET_CLIENT_KEY_FILE: file('gateway', 'kubelet-client.key'),
   };
   for (const { name, host } of gateways)
     app(name, { ...gatewaySettings, LISTEN_ADDRESS: `${host}:${gateway}` }, 'gateway');
-  for (const { name, keys = {} } of elected) {
-    const keyFiles = Object.entries(keys).map(([setting, key]) => [setting, file(name, key)]);
-    app(name, { API_SERVERS: apiServers, ...tls(name), ...Object.fromEntries(keyFiles) });
-  }
-  app('dns', { API_SERVERS: apiServers, ...tls('dns'), LISTEN_ADDRESS: '127.0.0.1:0' });
+  for (const component of elected) app(component.name, { API_SERVERS: apiServers, ...keys.controller(component) });
+  app('dns', { API_SERVERS: apiServers, ...keys.client('dns'), LISTEN_ADDRESS: '127.0.0.1:0' });
   const agentSettings = (node) => {
     const dataDir = join(directory, `data-${node}`);
     mkdirSync(dataDir);
     return {
       ...settings,
-      ...tls(`node-${node}`),
+      ...keys.client(`node-${node}`),
       API_SERVERS: apiServers,
       NODE_NAME: node,
       NODE_IP: '127.0.0.1',
@@ -213,18 +181,16 @@ async function startOn(cluster, ports, { nodes, spareNodes, usesEtcd, settings, 
   for (const [name, url] of ready) await untilReady(name, url, children.get(name));
   const informers = async () => {
     const certificate = {
-      ca: file('scheduler', 'ca.crt'),
-      cert: file('scheduler', 'tls.crt'),
-      key: file('scheduler', 'tls.key'),
+      ca: keys.file('scheduler', 'ca.crt'),
+      cert: keys.file('scheduler', 'tls.crt'),
+      key: keys.file('scheduler', 'tls.key'),
     };
-    const env = { ...process.env, BENCH_INFORMERS: JSON.stringify({ servers: [server], tls: certificate }) };
-    const child = fork(join(here, 'informers.mjs'), { env });
-    children.set('informers', child);
-    return child;
+    const BENCH_INFORMERS = JSON.stringify({ servers: [server], tls: certificate });
+    return cluster.fork('informers', 'informers.mjs', { BENCH_INFORMERS });
   };
-  return Object.assign(cluster, {
+  Object.assign(cluster, {
     server,
-    kubeconfig: readFileSync(file('admin', 'kubeconfig'), 'utf8'),
+    kubeconfig: readFileSync(keys.file('admin', 'kubeconfig'), 'utf8'),
     informers,
     agentSettings,
     gateways,
@@ -234,13 +200,9 @@ async function startOn(cluster, ports, { nodes, spareNodes, usesEtcd, settings, 
 }
 
 async function untilReady(name, url, child) {
-  for (const start = performance.now(); performance.now() - start < START_MS; await sleep(20)) {
-    if (child.exitCode !== null) throw new Error(`${name} has ended`);
-    try {
-      if ((await fetch(url)).ok) return;
-    } catch {
-      // The process does not listen yet.
-    }
-  }
-  throw new Error(`${name} is not ready`);
+  const hasEnded = () => child.exitCode !== null;
+  await until(async () => hasEnded() || (await fetch(url)).ok, START_MS, 20).catch((cause) => {
+    throw new Error(`${name} is not ready`, { cause });
+  });
+  if (hasEnded()) throw new Error(`${name} has ended`);
 }

@@ -63,7 +63,7 @@ export class Nodes {
       leaseSeconds,
     };
     for (let index = 0; all.length > 0; index++) {
-      const child = cluster.run(`thin-agents-${index}`, program('thin-host.mjs'), {}, ['ipc']);
+      const child = cluster.run(`thin-agents-${index}`, program('thin-host.mjs'), {}, true);
       child.send({ register: { ...settings, nodes: all.splice(0, AGENTS_PER_HOST) } });
       child.on('message', ({ counts, writes, ...state }) => {
         this.#hosts.set(child, state);

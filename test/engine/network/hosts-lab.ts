@@ -45,15 +45,8 @@ export class HostsLab extends NamespaceLab {
   }
 
   /** @param hasIpv6 whether the hosts themselves have IPv6 addresses */
-  static async create(count: number, hasIpv6 = false): Promise<HostsLab> {
-    const lab = new HostsLab(count, hasIpv6);
-    try {
-      await lab.build();
-      return lab;
-    } catch (error) {
-      await lab.destroy();
-      throw error;
-    }
+  static create(count: number, hasIpv6 = false): Promise<HostsLab> {
+    return new HostsLab(count, hasIpv6).setUp();
   }
 
   /** Access to /proc/sys in a host's network namespace. */
@@ -68,20 +61,17 @@ export class HostsLab extends NamespaceLab {
     };
   }
 
-  private async build(): Promise<void> {
-    await this.add('switch');
-    await this.must('switch', 'ip link add br0 type bridge; ip link set br0 up');
+  protected async build(): Promise<void> {
+    await this.addSwitch();
     for (const { name, ip, pod, podIp, ipv6, podIpv6 } of this.hosts) {
       await this.add(name);
       // Linux forwards IPv6 only through interfaces with a usable link-local address. A real host's uplink has had one
       // since boot, and the runtimes add one to their bridge.
       await this.must(name, 'echo 0 > /proc/sys/net/ipv6/conf/default/accept_dad');
-      await this.link(name, 'switch', `to-${name}`);
-      await this.must('switch', `ip link set to-${name} master br0`);
+      await this.plug(name, ip, '192.0.2.1');
       await this.must(
         name,
-        `ip addr add ${ip}/24 dev eth0; ip route add default via 192.0.2.1
-         ip link add br0 type bridge; ip addr add 10.250.0.1/16 dev br0; ip link set br0 up
+        `ip link add br0 type bridge; ip addr add 10.250.0.1/16 dev br0; ip link set br0 up
          echo 1 > /proc/sys/net/ipv4/ip_forward
          ip addr add fd00:10:250::1/56 dev br0 nodad; echo 1 > /proc/sys/net/ipv6/conf/all/forwarding`,
       );

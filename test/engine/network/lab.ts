@@ -10,18 +10,11 @@ export class Lab extends NamespaceLab {
   static readonly nodeIp = '192.0.2.1';
   static readonly outsideIp = '192.0.2.2';
 
-  static async create(): Promise<Lab> {
-    const lab = new Lab();
-    try {
-      await lab.build();
-      return lab;
-    } catch (error) {
-      await lab.destroy();
-      throw error;
-    }
+  static create(): Promise<Lab> {
+    return new Lab().setUp();
   }
 
-  private async build(): Promise<void> {
+  protected async build(): Promise<void> {
     for (const name of ['node', 'outside', 'a', 'b']) {
       await this.add(name);
     }

@@ -1,6 +1,10 @@
 import { type ChildProcess, type ChildProcessWithoutNullStreams, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { createRunCommand, type RunCommand } from '#host-network';
+import { Machine } from './machine';
 
 /** Whether this machine supports network namespaces. If not, the tests are reported as skipped, but fail in CI. */
 export function canMakeNamespaces(): boolean {
@@ -66,16 +70,49 @@ udp.on('error', (e) => { console.error(e.code); process.exit(1); });
 udp.connect(Number(process.argv[2]), process.argv[1], () => udp.send('?'));
 setTimeout(() => process.exit(2), 2000).unref();`;
 
-/** Simulates machines with network namespaces, and runs servers and clients on them. */
-export class NamespaceLab {
+/**
+ * The base of all simulated networks. Each host is a network namespace, in which the lab runs commands, servers and clients. A host that
+ * is booted is also a `Machine`, with its own processes and mounts.
+ */
+export abstract class NamespaceLab {
   private static count = 0;
+  readonly directory = mkdtempSync(join(tmpdir(), 'nestor-lab-'));
+  protected readonly machines = new Map<string, Machine>();
   private readonly prefix = `nl${process.pid}-${NamespaceLab.count++}`;
   private readonly namespaces: string[] = [];
   private readonly servers: ChildProcess[] = [];
 
+  /** Adds the hosts, and starts what runs on them. */
+  protected abstract build(): Promise<void>;
+
+  /** Builds the lab, and destroys it if that fails. */
+  protected async setUp(): Promise<this> {
+    try {
+      // Pods and PostgreSQL run as other users.
+      chmodSync(this.directory, 0o711);
+      await this.build();
+      return this;
+    } catch (error) {
+      await this.destroy();
+      throw error;
+    }
+  }
+
+  /** Throws unless the host has been booted. */
+  machine(host: string): Machine {
+    const machine = this.machines.get(host);
+    if (machine === undefined) throw new Error(`no machine ${host}`);
+    return machine;
+  }
+
+  /** Disconnects a host from the switch, or connects it again. */
+  async setCable(host: string, state: 'up' | 'down'): Promise<void> {
+    await this.must('switch', `ip link set to-${host} ${state}`);
+  }
+
   /** Returns a function that runs programs in a namespace. */
   run(where: string, timeoutMs = 10_000): RunCommand {
-    return createRunCommand(timeoutMs, ['ip', 'netns', 'exec', this.namespace(where)]);
+    return createRunCommand(timeoutMs, this.within(where));
   }
 
   /** Starts a program in a namespace. It ends with the lab at the latest. */
@@ -120,8 +157,7 @@ export class NamespaceLab {
   stream(from: string, address: string): ChildProcess {
     const script = `const r = require('node:http').request('http://${address}/stream', { method: 'POST' }, (a) => a.pipe(process.stdout));
       r.on('error', (e) => { console.log(e.code); process.exit(1); }); r.flushHeaders(); process.stdin.pipe(r);`;
-    const argv = ['netns', 'exec', this.namespace(from), process.execPath, '-e', script];
-    return this.keep(spawn('ip', argv, { stdio: ['pipe', 'pipe', 'inherit'] }));
+    return this.startScript(from, script);
   }
 
   /** A UDP client that keeps its port. Each call sends a datagram and resolves to the response, or to `no response` after 300 ms. */
@@ -130,8 +166,7 @@ export class NamespaceLab {
       const say = (text) => { clearTimeout(timer); console.log(text); };
       udp.on('message', (m) => say(String(m)));
       process.stdin.on('data', () => { timer = setTimeout(() => say('no response'), 300); udp.send('?', ${port}, '${ip}'); });`;
-    const argv = ['netns', 'exec', this.namespace(from), process.execPath, '-e', script];
-    const client = this.keep(spawn('ip', argv, { stdio: ['pipe', 'pipe', 'inherit'] }));
+    const client = this.startScript(from, script);
     return async () => {
       client.stdin.write('?');
       const [response] = (await once(client.stdout, 'data')) as [Buffer];
@@ -144,6 +179,11 @@ export class NamespaceLab {
     return `${this.prefix}-${name}`;
   }
 
+  /** Command prefix that runs a program in a host's network namespace. */
+  protected within(host: string): [string, ...string[]] {
+    return ['ip', 'netns', 'exec', this.namespace(host)];
+  }
+
   /** Registers a process to be killed when the lab is destroyed. */
   protected keep<T extends ChildProcess>(child: T): T {
     this.servers.push(child);
@@ -151,12 +191,20 @@ export class NamespaceLab {
   }
 
   async destroy(): Promise<void> {
+    await Promise.all([...this.machines.values()].map((machine) => machine.powerOff()));
     for (const server of this.servers.splice(0)) {
       if (server.exitCode !== null || server.signalCode !== null) continue;
       server.kill('SIGKILL');
       await once(server, 'exit');
     }
     for (const name of this.namespaces.splice(0)) execFileSync('ip', ['netns', 'delete', name]);
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+
+  /** @param isBare without a container engine */
+  protected async bootMachine(name: string, isBare = false): Promise<void> {
+    const directory = join(this.directory, name);
+    this.machines.set(name, await Machine.boot({ name, network: this.namespace(name), directory, isBare }));
   }
 
   protected async add(name: string): Promise<void> {
@@ -172,10 +220,28 @@ export class NamespaceLab {
     await this.must(name, 'ip link set eth0 up');
   }
 
+  /** Adds the namespace `switch`, with the bridge `br0`. */
+  protected async addSwitch(): Promise<void> {
+    await this.add('switch');
+    await this.must('switch', 'ip link add br0 type bridge; ip link set br0 up');
+  }
+
+  /** Connects a host to the switch, whose end of the cable is `to-<host>`, and gives the host an address in a /24. */
+  protected async plug(host: string, ip: string, router?: string): Promise<void> {
+    await this.link(host, 'switch', `to-${host}`);
+    await this.must('switch', `ip link set to-${host} master br0`);
+    const route = router === undefined ? '' : `ip route add default via ${router}`;
+    await this.must(host, `ip addr add ${ip}/24 dev eth0; ${route}`);
+  }
+
   /** Starts a server on port 8080 that responds with the machine's name. */
   protected async serve(name: string): Promise<void> {
-    const argv = ['netns', 'exec', this.namespace(name), process.execPath, '-e', SERVER, name, '8080'];
-    const child = this.keep(spawn('ip', argv, { stdio: ['ignore', 'pipe', 'inherit'] }));
-    await once(child.stdout, 'data');
+    await once(this.startScript(name, SERVER, name, '8080').stdout, 'data');
+  }
+
+  private startScript(host: string, script: string, ...args: string[]) {
+    const [program, ...prefix] = this.within(host);
+    const argv = [...prefix, process.execPath, '-e', script, ...args];
+    return this.keep(spawn(program, argv, { stdio: ['pipe', 'pipe', 'inherit'] }));
   }
 }

@@ -1,13 +1,13 @@
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { type Client } from '@grpc/grpc-js';
-import { errorMessage, systemClock } from '#machinery';
+import { systemClock } from '#machinery';
 import { connectOperator, connectStore, type KeyValueStore, type StoreMember, type StoreOperator } from '#store';
 import { silentLogger } from '#telemetry';
-import { ManagedProcess } from '../cluster/managed-process';
 import { eventually } from '../../tools/eventually';
+import { type ManagedProcess } from '../../tools/managed-process';
+import { ProcessGroup } from '../../tools/process-group';
 import { Disk } from './disk';
 import { type MemberKind, type MemberPlace } from './member-kind';
 import { ChaosNetwork } from './network';
@@ -34,35 +34,31 @@ export interface ChaosMember extends MemberPlace {
 }
 
 /** The members of a store, each with its own network namespace and tmpfs. */
-export class ChaosCluster {
+export class ChaosCluster extends ProcessGroup {
   readonly members: ChaosMember[] = [];
   /** Violations found while members were added, removed or inspected. */
   readonly violations: string[] = [];
   onJoin: (member: ChaosMember) => void = () => undefined;
   onLeave: (member: ChaosMember) => void = () => undefined;
-  private readonly directory = fs.mkdtempSync(path.join(os.tmpdir(), 'nestor-chaos-'));
   private memberCount = 0;
   private installedSnapshots = 0;
 
   private constructor(
     private readonly kind: MemberKind,
     readonly network: ChaosNetwork,
-  ) {}
+  ) {
+    super();
+  }
 
   /** Resolves when all members agree on a leader. */
   static async start(kind: MemberKind, size: number): Promise<ChaosCluster> {
     const cluster = new ChaosCluster(kind, await ChaosNetwork.create());
-    try {
+    return cluster.setUp(async () => {
       const places = [];
       for (let count = 0; count < size; count++) places.push(await cluster.createPlace());
       for (const place of places) await cluster.launch(place, places, 'new');
       await cluster.waitUntilSettled(START_MS);
-      return cluster;
-    } catch (error) {
-      const detailed = cluster.withMemberLogs(error);
-      await cluster.stop();
-      throw detailed;
-    }
+    });
   }
 
   get running(): readonly ChaosMember[] {
@@ -88,14 +84,6 @@ export class ChaosCluster {
   async waitUntilSettled(timeoutMs = 120_000): Promise<void> {
     const isSettled = await eventually(() => this.agree(), timeoutMs);
     if (!isSettled) throw new Error('a member has exited');
-  }
-
-  /** Adds the end of each member's log to an error. */
-  withMemberLogs(error: unknown): Error {
-    const ends = this.members.map(
-      ({ name, process }) => `--- ${name}: ${process.ending ?? 'running'}\n${process.log.slice(-3_000)}`,
-    );
-    return new Error(`${errorMessage(error)}\n${ends.join('\n')}`, { cause: error });
   }
 
   /** Rejects while the members disagree, to be retried. @returns false if a member has exited */
@@ -151,13 +139,13 @@ export class ChaosCluster {
     return this.members.reduce((sum, { process }) => sum + countInstalledSnapshots(process), this.installedSnapshots);
   }
 
-  async stop(): Promise<void> {
+  override async stop(): Promise<void> {
     for (const member of this.members.splice(0)) await this.close(member);
     await this.network.remove();
     for (const disk of fs.readdirSync(this.directory)) {
       if (disk.endsWith('-disk')) execFileSync('umount', [path.join(this.directory, disk)]);
     }
-    fs.rmSync(this.directory, { recursive: true });
+    await super.stop();
     WallClock.removeAbandonedMemory();
   }
 
@@ -184,6 +172,7 @@ export class ChaosCluster {
 
   private async close({ process, store, operator, raw }: ChaosMember): Promise<void> {
     await process.kill();
+    this.processes.delete(process.name);
     this.installedSnapshots += countInstalledSnapshots(process);
     operator.close();
     raw.close();
@@ -209,12 +198,7 @@ export class ChaosCluster {
     state: 'new' | 'existing',
   ): Promise<ChaosMember> {
     const { command, env } = this.kind.launch(place, { members, state });
-    const process = new ManagedProcess({
-      name: place.name,
-      command: this.network.command(place.name, command),
-      env,
-      logFile: path.join(place.configDirectory, 'log'),
-    });
+    const process = this.add({ name: place.name, command: this.network.command(place.name, command), env });
     process.start();
     const url = this.kind.clientUrl(place);
     const { tls } = this.kind;

@@ -117,7 +117,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
       installs: cluster.installedSnapshotCount(),
     };
   } catch (error) {
-    throw cluster.withMemberLogs(error);
+    return cluster.throwWithLogs(error);
   } finally {
     // After a failure the clients are still running. Their errors no longer matter.
     const finished = Promise.allSettled(parts.map((part) => part.finish()));

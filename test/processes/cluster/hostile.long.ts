@@ -21,7 +21,7 @@ import { freePorts } from '../../tools/free-ports';
 import { listeningPorts, residentMemory } from '../../tools/listening-ports';
 import { describeWith } from '../../tools/requirements';
 import { hostileBytes, smuggled, throwAt } from './hostile-bytes';
-import { ManagedProcess } from './managed-process';
+import { ManagedProcess } from '../../tools/managed-process';
 import { electedApps, ProcessCluster } from './process-cluster';
 
 const MEGABYTE = 1 << 20;

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { eventually } from '../../tools/eventually';
 import { describeWith } from '../../tools/requirements';
-import { ManagedProcess } from './managed-process';
+import { ManagedProcess } from '../../tools/managed-process';
 import { ProcessCluster } from './process-cluster';
 
 const run = promisify(execFile);

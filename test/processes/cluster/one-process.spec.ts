@@ -1,7 +1,6 @@
 /** @needs much-cpu */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createNatsBus, idleSubject, type Message } from '#bus';
 import { createBusKey, issueBusToken } from '#pki';
@@ -10,7 +9,7 @@ import { eventually } from '../../tools/eventually';
 import { freePorts } from '../../tools/free-ports';
 import { NestorCluster } from '../../tools/nestor';
 import { describeWith } from '../../tools/requirements';
-import { ManagedProcess } from './managed-process';
+import { ProcessGroup } from '../../tools/process-group';
 
 const nestor = [process.execPath, join(__dirname, '../../../bin/nestor')] as const;
 
@@ -40,28 +39,20 @@ async function recordIdleMessages(pki: string, url: string): Promise<Message[]> 
 }
 
 describeWith(['nats'], 'nestor run', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'nestor-run-'));
+  const group = new ProcessGroup();
+  const { directory } = group;
   const pki = join(directory, 'pki');
   const admin = new NestorCluster({ home: join(pki, 'admin') });
-  const processes: ManagedProcess[] = [];
 
-  afterAll(async () => {
-    for (const one of processes.reverse()) await one.stop();
-    rmSync(directory, { recursive: true });
-  });
+  afterAll(() => group.stop());
 
   it('runs a whole cluster on NATS in one process, each component with its own identity, and is quiet when idle', async () => {
     const [nats, store, api, health] = await freePorts(4);
     const server = `https://127.0.0.1:${api}`;
     const init = ['--directory', pki, '--node', 'box', '--server', server, '--nats-port', String(nats)];
     execFileSync(nestor[0], [nestor[1], 'pki', 'init', ...init]);
-    const broker = new ManagedProcess({
-      name: 'nats',
-      command: ['nats-server', '-c', join(pki, 'nats/nats.conf')],
-      env: {},
-      logFile: join(directory, 'nats.log'),
-    });
-    const all = new ManagedProcess({
+    const broker = group.add({ name: 'nats', command: ['nats-server', '-c', join(pki, 'nats/nats.conf')] });
+    const all = group.add({
       name: 'all',
       command: [...nestor, 'run', 'node-agent', 'controllers', 'gateway', 'store', '--pki', pki],
       env: {
@@ -80,10 +71,8 @@ describeWith(['nats'], 'nestor run', () => {
         RUNTIME: 'fake',
         DATA_DIR: join(directory, 'node'),
       },
-      logFile: join(directory, 'all.log'),
       health: `http://127.0.0.1:${health}`,
     });
-    processes.push(broker, all);
     broker.start();
     all.start();
     await all.ready(90_000);

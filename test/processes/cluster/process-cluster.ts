@@ -1,7 +1,6 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type ClosableObjectClient, createHttpClient } from '#client';
@@ -14,10 +13,11 @@ import { connectToDocker, purgeNative } from '#runtime';
 import { silentLogger } from '#telemetry';
 import { components, electedComponents } from '../../../apps/components';
 import { ensureDeploymentPki } from '../../../apps/server/src/keys/deployment-pki';
+import { ComponentKeys } from '../../tools/component-keys';
 import { freePorts } from '../../tools/free-ports';
 import { kubectlPath } from '../../tools/kubernetes-clients';
+import { ProcessGroup } from '../../tools/process-group';
 import { etcdCommand } from './etcd-command';
-import { ManagedProcess } from './managed-process';
 
 const run = promisify(execFile);
 const dist = join(__dirname, '../../../dist/apps');
@@ -63,9 +63,7 @@ export interface ProcessClusterOptions {
  * A cluster with a separate process for each component, most of them twice, and a real broker: `nats`, `store`, `gateway-0`, `scheduler-1` … Each
  * can be killed, stopped, paused and restarted. Logs are in `directory`.
  */
-export class ProcessCluster {
-  readonly directory = mkdtempSync(join(tmpdir(), 'nestor-cluster-'));
-  readonly processes = new Map<string, ManagedProcess>();
+export class ProcessCluster extends ProcessGroup {
   /** Base URLs of the gateways. */
   readonly servers: string[] = [];
   /** Client URLs of the store's members. */
@@ -82,7 +80,10 @@ export class ProcessCluster {
   /** Data directories of the agents. */
   readonly dataDirectories: readonly string[];
 
+  private readonly keys = new ComponentKeys(join(this.directory, 'pki'));
+
   private constructor(private readonly options: ProcessClusterOptions) {
+    super();
     const { agents = 2 } = options;
     this.dataDirectories = Array.from({ length: agents }, (_, index) => join(this.directory, `agent-${index}`));
   }
@@ -103,13 +104,6 @@ export class ProcessCluster {
     }
   }
 
-  /** The process of that name. Throws if there is none. */
-  get(name: string): ManagedProcess {
-    const found = this.processes.get(name);
-    if (found === undefined) throw new Error(`no process ${name}, only ${[...this.processes.keys()].join(', ')}`);
-    return found;
-  }
-
   kill = (name: string): Promise<void> => this.get(name).kill();
   stopProcess = (name: string): Promise<number | null> => this.get(name).stop();
   pause = (name: string): void => this.get(name).pause();
@@ -120,11 +114,6 @@ export class ProcessCluster {
     await this.kill(name);
     this.get(name).start();
     await this.get(name).ready();
-  }
-
-  /** The time limit is shorter than the limit of a test, so that an error includes the log of the process. */
-  async ready(timeoutMs = 60_000): Promise<void> {
-    await Promise.all([...this.processes.values()].map((one) => one.ready(timeoutMs)));
   }
 
   private async startProcesses(): Promise<void> {
@@ -142,7 +131,7 @@ export class ProcessCluster {
   }
 
   /** Stops all processes, `nats` and `store` last, and removes the files. */
-  async stop(): Promise<void> {
+  override async stop(): Promise<void> {
     const isLate = (name: string): boolean => /^(nats|store(-\d+)?)$/.test(name);
     const all = [...this.processes.values()];
     for (const one of all) one.cont();
@@ -150,7 +139,7 @@ export class ProcessCluster {
     await Promise.all(all.filter(({ name }) => name.startsWith('gateway')).map((one) => one.stop()));
     await Promise.all(all.filter(({ name }) => isLate(name)).map((one) => one.stop()));
     if ((this.options.runtime ?? 'fake') !== 'fake') await this.removeFromHost();
-    rmSync(this.directory, { recursive: true, force: true });
+    await super.stop();
   }
 
   /** Runs kubectl with the first gateway. Rejects with its output if it fails. */
@@ -173,7 +162,7 @@ export class ProcessCluster {
 
   /** Path of a file in a component's folder. */
   pki(folder: string, name: string): string {
-    return join(this.directory, 'pki', folder, name);
+    return this.keys.file(folder, name);
   }
 
   async kubectlStream(gateway: number, ...args: string[]): Promise<ChildProcess> {
@@ -233,7 +222,7 @@ export class ProcessCluster {
   private async plan(): Promise<void> {
     const { runtime = 'fake', storeMembers = 1 } = this.options;
     const address = hostAddresses()[0] ?? '127.0.0.1';
-    const pkiDirectory = join(this.directory, 'pki');
+    const { keys } = this;
     const gateways = this.replicas('gateway', 2);
     const [natsPort = 0, balancerPort, ...ports] = await freePorts(2 + storeMembers + gateways);
     const [storePorts, gatewayPorts] = [ports.slice(0, storeMembers), ports.slice(storeMembers)];
@@ -241,7 +230,7 @@ export class ProcessCluster {
     this.storeEndpoints.push(...storePorts.map((port) => `https://127.0.0.1:${port}`));
     this.servers.push(...gatewayPorts.map((port) => `https://127.0.0.1:${port}`));
     await ensureDeploymentPki({
-      directory: pkiDirectory,
+      directory: keys.directory,
       gatewayHosts: [address],
       storeHosts: [],
       natsHosts: [],
@@ -249,16 +238,10 @@ export class ProcessCluster {
       server: this.servers[0] ?? '',
       serviceAddress: this.network.apiService,
       clusterDomain: 'cluster.local',
-      natsMount: join(pkiDirectory, 'nats'),
+      natsMount: join(keys.directory, 'nats'),
       natsPort,
     });
-    const file = (folder: string, name: string): string => this.pki(folder, name);
-    const identity = (folder: string): Record<string, string> => ({
-      TLS_CA_FILE: file(folder, 'ca.crt'),
-      TLS_CERT_FILE: file(folder, 'tls.crt'),
-      TLS_KEY_FILE: file(folder, 'tls.key'),
-    });
-    this.add('nats', ['nats-server', '-c', file('nats', 'nats.conf')], {});
+    this.add({ name: 'nats', command: ['nats-server', '-c', keys.file('nats', 'nats.conf')] });
 
     // The gateways report the address of NATS to the components.
     const API_SERVERS = this.servers.join(',');
@@ -266,25 +249,16 @@ export class ProcessCluster {
     else await this.addStore(storePorts);
     for (const [index, port] of gatewayPorts.entries()) {
       await this.addApp('gateway', `gateway-${index}`, {
+        ...keys.gateway(),
         NATS_URL: `tls://127.0.0.1:${natsPort}`,
-        NATS_ACCOUNT_SEED_FILE: file('gateway', 'bus-account.seed'),
-        TLS_CA_FILE: file('gateway', 'ca.crt'),
-        TLS_CERT_FILE: file('gateway', 'client.crt'),
-        TLS_KEY_FILE: file('gateway', 'client.key'),
         STORE_ENDPOINTS: this.storeEndpoints.join(','),
         LISTEN_ADDRESS: `0.0.0.0:${port}`,
         ADVERTISE_ADDRESS: address,
-        SERVING_CERT_FILE: file('gateway', 'tls.crt'),
-        SERVING_KEY_FILE: file('gateway', 'tls.key'),
-        CLIENT_CA_FILE: file('gateway', 'ca.crt'),
-        SERVICE_ACCOUNT_KEY_FILE: file('gateway', 'service-account.key'),
-        KUBELET_CLIENT_CERT_FILE: file('gateway', 'kubelet-client.crt'),
-        KUBELET_CLIENT_KEY_FILE: file('gateway', 'kubelet-client.key'),
-        PROXY_CLIENT_CERT_FILE: file('gateway', 'front-proxy-client.crt'),
-        PROXY_CLIENT_KEY_FILE: file('gateway', 'front-proxy-client.key'),
-        REQUESTHEADER_CLIENT_CA_FILE: file('gateway', 'front-proxy-ca.crt'),
+        PROXY_CLIENT_CERT_FILE: keys.file('gateway', 'front-proxy-client.crt'),
+        PROXY_CLIENT_KEY_FILE: keys.file('gateway', 'front-proxy-client.key'),
+        REQUESTHEADER_CLIENT_CA_FILE: keys.file('gateway', 'front-proxy-ca.crt'),
       });
-      const admin = readFileSync(file('admin', 'kubeconfig'), 'utf8');
+      const admin = readFileSync(keys.file('admin', 'kubeconfig'), 'utf8');
       const content = admin.replace(this.servers[0] ?? '', this.servers[index] ?? '');
       writeFileSync(join(this.directory, `kubeconfig-${index}`), content, { mode: 0o600 });
     }
@@ -296,22 +270,18 @@ export class ProcessCluster {
         BACKENDS,
         LISTEN_ADDRESS,
         API_SERVERS,
-        ...identity('load-balancer'),
+        ...keys.client('load-balancer'),
       });
     }
-    for (const { name: app, keys = {} } of allElected) {
-      const keyFiles = Object.entries(keys).map(([setting, name]) => [setting, file(app, name)] as const);
+    for (const component of allElected) {
+      const app = component.name;
       for (let index = 0; index < this.replicas(app, optionalApps.includes(app) ? 0 : 2); index++) {
-        await this.addApp(app, `${app}-${index}`, {
-          API_SERVERS,
-          ...identity(app),
-          ...Object.fromEntries(keyFiles),
-          REPLICA: `${app}-${index}`,
-        });
+        const name = `${app}-${index}`;
+        await this.addApp(app, name, { API_SERVERS, ...keys.controller(component), REPLICA: name });
       }
     }
     if (this.replicas('dns', 1) > 0) {
-      await this.addApp('dns', 'dns', { API_SERVERS, ...identity('dns'), LISTEN_ADDRESS: '127.0.0.1:0' });
+      await this.addApp('dns', 'dns', { API_SERVERS, ...keys.client('dns'), LISTEN_ADDRESS: '127.0.0.1:0' });
     }
     for (const [index, nodeName] of agentNames.entries()) {
       const dataDir = this.dataDirectories[index] ?? '';
@@ -320,7 +290,7 @@ export class ProcessCluster {
       chmodSync(this.directory, 0o711);
       await this.addApp('node-agent', `node-agent-${index}`, {
         API_SERVERS,
-        ...identity(`node-${nodeName}`),
+        ...keys.client(`node-${nodeName}`),
         NODE_NAME: nodeName,
         NODE_IP: address,
         RUNTIME: runtime,
@@ -332,7 +302,6 @@ export class ProcessCluster {
   }
 
   private async addStore(ports: readonly number[]): Promise<void> {
-    const [certificate, key, ca] = ['tls.crt', 'tls.key', 'ca.crt'].map((file) => this.pki('store', file));
     const peerPorts = ports.length === 1 ? [] : await freePorts(ports.length);
     const names = ports.length === 1 ? ['store'] : ports.map((_, index) => `store-${index}`);
     const members = peerPorts.map((port, index) => `${names[index]}=https://127.0.0.1:${port}`);
@@ -342,16 +311,14 @@ export class ProcessCluster {
         STORE_CLIENT_URLS: `https://127.0.0.1:${ports[index]}`,
         STORE_PEER_LISTEN_ADDRESS: `127.0.0.1:${peerPorts[index]}`,
         STORE_INITIAL_CLUSTER: members.join(','),
-        PEER_CERT_FILE: certificate ?? '',
-        PEER_KEY_FILE: key ?? '',
-        PEER_CA_FILE: ca ?? '',
+        PEER_CERT_FILE: this.pki('store', 'tls.crt'),
+        PEER_KEY_FILE: this.pki('store', 'tls.key'),
+        PEER_CA_FILE: this.pki('store', 'ca.crt'),
       };
       await this.addApp('store', name, {
         STORE_DATA_DIR: join(this.directory, name),
         LISTEN_ADDRESS: `127.0.0.1:${ports[index]}`,
-        SERVING_CERT_FILE: certificate ?? '',
-        SERVING_KEY_FILE: key ?? '',
-        CLIENT_CA_FILE: ca ?? '',
+        ...this.keys.serving('store'),
         ...(members.length === 0 ? {} : peers),
       });
     }
@@ -362,7 +329,8 @@ export class ProcessCluster {
     const health = `127.0.0.1:${healthPort}`;
     const pki = (name: string): string => this.pki('store', name);
     const directory = join(this.directory, 'etcd');
-    this.add('store', etcdCommand({ directory, port, peerPort, health, pki }), {}, health, '/health');
+    const command = etcdCommand({ directory, port, peerPort, health, pki });
+    this.add({ name: 'store', command, health: `http://${health}`, readyPath: '/health' });
   }
 
   private replicas(app: string, otherwise: number): number {
@@ -375,18 +343,7 @@ export class ProcessCluster {
     const health = `127.0.0.1:${port}`;
     const ranges = { CLUSTER_CIDR: this.network.clusterCidr, SERVICE_CIDR: this.network.serviceCidr };
     const settings = { HEALTH_ADDRESS: health, ...ranges, ...env, ...more };
-    this.add(name, [process.execPath, join(dist, app, 'main.js')], settings, health);
-  }
-
-  private add(
-    name: string,
-    command: readonly [string, ...string[]],
-    env: Record<string, string>,
-    health?: string,
-    readyPath?: string,
-  ): void {
-    const logFile = join(this.directory, `${name}.log`);
-    const where = health === undefined ? {} : { health: `http://${health}`, readyPath };
-    this.processes.set(name, new ManagedProcess({ name, command, env, logFile, ...where }));
+    const command = [process.execPath, join(dist, app, 'main.js')] as const;
+    this.add({ name, command, env: settings, health: `http://${health}` });
   }
 }

@@ -1,6 +1,6 @@
 import { appendFileSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ManagedProcess } from '../cluster/managed-process';
+import { type ManagedProcess } from '../../tools/managed-process';
 import { type ProcessCluster } from '../cluster/process-cluster';
 import { growthOf, isLevel, type Reading } from './levels';
 

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { systemClock } from '#machinery';
 import { issueCertificate } from '#pki';
 import { connectOperator, type ConnectTls, type KeyValueStore } from '#store';
-import { ManagedProcess } from '../cluster/managed-process';
+import { ManagedProcess } from '../../tools/managed-process';
 import { eventually } from '../../tools/eventually';
 import { freePorts } from '../../tools/free-ports';
 import { describeWith } from '../../tools/requirements';

@@ -32,9 +32,8 @@ export class Application {
   }
 }
 
-export async function addressHolders(lab: ServersLab): Promise<string[]> {
-  const shown = await Promise.all(lab.hosts.map((host) => lab.must(host, 'ip -4 address show')));
-  return lab.hosts.filter((_, index) => shown[index]?.includes(` ${VIRTUAL_ADDRESS}/`));
+export function addressHolders(lab: ServersLab): Promise<string[]> {
+  return lab.holdersOf(VIRTUAL_ADDRESS);
 }
 
 /** The command that creates a pod with a script for Node. @param container and `spec` have additional fields */

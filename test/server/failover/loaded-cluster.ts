@@ -55,9 +55,7 @@ export class LoadedCluster {
 
   /** The worker gets the address of the first server only. */
   async joinWorker(): Promise<void> {
-    const printed = await this.lab.sh('host1', 'nestor token create');
-    const [join] = /nestor node join .*/.exec(printed) ?? [];
-    const command = `exec ${join} --data-dir /var/lib/nestor`;
+    const command = `exec ${await this.lab.workerCommand()} --data-dir /var/lib/nestor`;
     this.worker = { command, running: this.lab.start(WORKER, command) };
     await this.worker.running.printed(/has joined/);
   }
@@ -134,9 +132,8 @@ export class LoadedCluster {
     return { apiGap, virtualAddressGap: writer(VIRTUAL_ADDRESS).longestGap(start), controllers, endpoints, restore };
   }
 
-  async holdersOfVirtualAddress(): Promise<string[]> {
-    const shown = await Promise.all(SERVERS.map((host) => this.lab.must(host, 'ip -4 address show')));
-    return SERVERS.filter((_, index) => shown[index]?.includes(` ${VIRTUAL_ADDRESS}/`));
+  holdersOfVirtualAddress(): Promise<string[]> {
+    return this.lab.holdersOf(VIRTUAL_ADDRESS, SERVERS);
   }
 
   /** Checks the writes that were acknowledged since the last call, and deletes them. Resolves with those that a server does not have. */

@@ -18,7 +18,7 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'a worker of 0.2.0 beside a worker o
 
   /** Omits `--backups`, so that `nestor upgrade` cannot restart the worker with the new version. */
   async function joinWorker(host: string): Promise<void> {
-    const [join = ''] = /nestor node join .*/.exec(await lab.sh('host1', 'nestor token create')) ?? [];
+    const join = await lab.workerCommand();
     await lab.start(host, `exec ${join.replace(' --backups', '')} --data-dir /var/lib/nestor`).printed(/has joined/);
     // The agent starts after the join, and must have loaded its code before the installation changes.
     await eventually(() => kubectl(`wait node ${host} --for condition=Ready`), START_MS);

@@ -61,9 +61,7 @@ export async function joinWorker(lab: ServersLab, host: string, flags = '--behin
 }
 
 export function settle<T>(lab: ServersLab, check: () => Promise<T>): Promise<T> {
-  return eventually(check, START_MS / 2).catch((error: Error) => {
-    throw new Error(`${error.message}\n${lab.logs()}`);
-  });
+  return eventually(check, START_MS / 2).catch(lab.throwWithLogs);
 }
 
 /** Starts a pod, and one with hostNetwork, on each node. */

@@ -24,9 +24,7 @@ async function follow(heading: string, ...killPoints: string[]): Promise<void> {
       const variables = `KILL_BEFORE='${point}' NODE_OPTIONS='--require ${join(__dirname, 'kill-before-rename.cjs')}'`;
       await expect(lab.sh(host, `echo yes | ${variables} ${script}`)).rejects.toThrow('killed before the rename');
     }
-    await lab.sh(host, `echo yes | ${script}`).catch((error: Error) => {
-      throw new Error(`${error.message}\n${lab.logs()}`);
-    });
+    await lab.sh(host, `echo yes | ${script}`).catch(lab.throwWithLogs);
   });
   await Promise.all(runs);
 }

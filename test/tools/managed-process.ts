@@ -1,23 +1,27 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
-import { eventually } from '../../tools/eventually';
+import { eventually } from './eventually';
 
 export interface ProcessOptions {
   readonly name: string;
   readonly command: readonly [string, ...string[]];
-  readonly env: Readonly<Record<string, string>>;
+  /** In addition to PATH, NODE_OPTIONS and KUBECONFIG. `undefined` removes one of these. */
+  readonly env?: Readonly<Record<string, string | undefined>>;
   /** File for its output. Restarts append to it. */
   readonly logFile: string;
   /** Base URL of its health server, if it has one. */
   readonly health?: string;
   /** Path of the readiness check. Default `/readyz`. */
   readonly readyPath?: string;
+  /** Whether it exchanges messages with this process, as after `fork`. */
+  readonly hasIpc?: boolean;
 }
 
 /** One process of a cluster, which tests can kill, stop, pause and restart. */
 export class ManagedProcess {
-  private child: ChildProcess | undefined;
+  /** Of the latest start. */
+  child: ChildProcess | undefined;
 
   constructor(private readonly options: ProcessOptions) {}
 
@@ -60,7 +64,7 @@ export class ManagedProcess {
         KUBECONFIG: process.env['KUBECONFIG'],
         ...this.options.env,
       },
-      stdio: ['ignore', log, log],
+      stdio: this.options.hasIpc === true ? ['ignore', log, log, 'ipc'] : ['ignore', log, log],
     });
     this.child.once('error', (error) => process.stderr.write(`${this.name}: ${error.message}\n`));
     closeSync(log);
@@ -71,9 +75,10 @@ export class ManagedProcess {
     await this.end('SIGKILL');
   }
 
-  /** Sends SIGTERM. Resolves with the exit code. */
-  async stop(): Promise<number | null> {
-    return this.end('SIGTERM');
+  /** Sends SIGTERM, and SIGKILL after `graceMs` if that is given. Resolves with the exit code. */
+  async stop(graceMs?: number): Promise<number | null> {
+    const timer = graceMs === undefined ? undefined : setTimeout(() => this.child?.kill('SIGKILL'), graceMs);
+    return this.end('SIGTERM').finally(() => clearTimeout(timer));
   }
 
   /** Sends SIGSTOP, which suspends the process until `cont`. */
