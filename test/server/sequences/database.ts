@@ -1,8 +1,9 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseAllDocuments } from 'yaml';
+import { type PodSpec } from '#api';
 import { replicated } from '#volumes/replicated';
 import { type Setup } from '../../standalone/simulation/steps';
+import { Database, PASSWORD } from '../database';
 import { type Machines, POOL } from './machines';
 
 export const CLAIM = 'default/data-postgres-0';
@@ -28,38 +29,37 @@ while sleep 0.5; do
   } | psql -qAt -v ON_ERROR_STOP=1 -h 127.0.0.1 -U postgres >>/log/rows
 done & wait`;
 
-/** The PostgreSQL of examples/postgres, with a writer. */
-export class Database {
+function addWriter({ containers, volumes }: PodSpec): void {
+  delete containers[0]!.readinessProbe;
+  volumes!.push({ name: 'log', hostPath: { path: '/var/log/writer' } });
+  containers.push({
+    name: 'writer',
+    image: 'postgres:18',
+    command: ['sh', '-c', WRITER],
+    env: [
+      { name: 'PGPASSWORD', value: PASSWORD },
+      { name: 'POD', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } },
+    ],
+    volumeMounts: [{ name: 'log', mountPath: '/log' }],
+  });
+}
+
+/** The database with a writer in its pod, which logs each acknowledged row on the pod's machine. */
+export class DatabaseWithWriter extends Database {
   isWriting = true;
 
-  constructor(private readonly machines: Machines) {}
+  constructor(private readonly machines: Machines) {
+    super(machines.lab);
+  }
 
   async install(host: string, { storageClass, standbys }: Setup): Promise<void> {
-    const { lab } = this.machines;
-    for (const one of lab.hosts) {
+    // An upload to a namespace reaches the machines that join later, and backups have it.
+    await this.importImage(host, '-n default');
+    for (const one of this.lab.hosts) {
       mkdirSync(this.logOf(one));
       chmodSync(this.logOf(one), 0o777);
     }
-    const example = readFileSync(join(__dirname, '../../../examples/postgres/postgres.yaml'), 'utf8');
-    const [secret, service, statefulSet] = parseAllDocuments(example.replace('1Gi', '150Mi'));
     const isCustom = standbys !== 1 && storageClass !== 'local-path';
-    const pod = ['spec', 'template', 'spec'];
-    statefulSet!.setIn(
-      ['spec', 'volumeClaimTemplates', 0, 'spec', 'storageClassName'],
-      isCustom ? 'custom' : storageClass,
-    );
-    statefulSet!.deleteIn([...pod, 'containers', 0, 'readinessProbe']);
-    statefulSet!.addIn([...pod, 'volumes'], { name: 'log', hostPath: { path: '/var/log/writer' } });
-    statefulSet!.addIn([...pod, 'containers'], {
-      name: 'writer',
-      image: 'postgres:18',
-      command: ['sh', '-c', WRITER],
-      env: [
-        { name: 'PGPASSWORD', value: 'change-me' },
-        { name: 'POD', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } },
-      ],
-      volumeMounts: [{ name: 'log', mountPath: '/log' }],
-    });
     const custom = {
       apiVersion: 'storage.k8s.io/v1',
       kind: 'StorageClass',
@@ -71,22 +71,17 @@ export class Database {
         ...(storageClass === 'replicated-failover' && { failoverMaxAge: '1m' }),
       },
     };
-    const file = join(lab.directory, 'postgres.json');
-    writeFileSync(
-      file,
-      JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [custom, secret, service, statefulSet] }),
-    );
-    await lab.sh(host, `kubectl apply -f ${file}`);
-  }
-
-  /** An upload reaches the machines that join later, and backups have it. */
-  async uploadImage(host: string): Promise<void> {
-    await this.machines.lab.sh(host, 'examples/postgres/image.sh | nestor image import - postgres:18 -n default');
+    await this.apply(host, {
+      size: '150Mi',
+      storageClass: isCustom ? 'custom' : storageClass,
+      editPod: addWriter,
+      objects: [custom],
+    });
   }
 
   setWriting(isWriting = !this.isWriting): void {
     this.isWriting = isWriting;
-    for (const host of this.machines.lab.hosts) {
+    for (const host of this.lab.hosts) {
       const marker = join(this.logOf(host), 'idle');
       if (isWriting) rmSync(marker, { force: true });
       else writeFileSync(marker, '');
@@ -95,7 +90,7 @@ export class Database {
 
   /** Of all pods so far, the oldest first. */
   acknowledged(): Row[] {
-    const rows = this.machines.lab.hosts.flatMap((host) => {
+    const rows = this.lab.hosts.flatMap((host) => {
       const file = join(this.logOf(host), 'rows');
       const podStarts = new Map<string, number>();
       return [...(existsSync(file) ? readFileSync(file, 'utf8') : '').matchAll(/^(row-(\d+))\|(.+)\n/gm)].map(
@@ -128,6 +123,6 @@ export class Database {
   }
 
   private logOf(host: string): string {
-    return join(this.machines.lab.directory, host, 'log/writer');
+    return join(this.lab.directory, host, 'log/writer');
   }
 }

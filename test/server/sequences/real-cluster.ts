@@ -3,7 +3,7 @@ import { type ReplicatedVolume } from '#volumes/replicated';
 import { eventually } from '../../tools/eventually';
 import { ServersLab, START_MS } from '../servers-lab';
 import { type Role, type Setup } from '../../standalone/simulation/steps';
-import { CLAIM, Database } from './database';
+import { CLAIM, DatabaseWithWriter } from './database';
 import { Ledger } from './ledger';
 import { Machines } from './machines';
 
@@ -13,7 +13,7 @@ type Listed = { kind: string } & (Node | PersistentVolume | ReplicatedVolume);
 
 /** Real servers with PostgreSQL, and what the last `survey` has found out about them. */
 export class RealCluster {
-  readonly database: Database;
+  readonly database: DatabaseWithWriter;
   readonly ledger = new Ledger();
   /** The real machines in the order of the model's, so that the first primary and its standby have the same numbers. */
   hosts: readonly string[];
@@ -35,7 +35,7 @@ export class RealCluster {
     readonly machines: Machines,
     readonly setup: Setup,
   ) {
-    this.database = new Database(machines);
+    this.database = new DatabaseWithWriter(machines);
     this.hosts = machines.lab.hosts;
   }
 
@@ -64,7 +64,6 @@ export class RealCluster {
     const init = `nestor server init --address ${ServersLab.ipOf(first)} --runtime native --replicated-volumes 2Gi`;
     const [token] = /nestor1:\S+/.exec(await lab.sh(first, init))!;
     await Promise.all(others.map((host) => lab.sh(host, `nestor server join ${token}`)));
-    await database.uploadImage(first);
     await database.install(first, this.setup);
     await eventually(() => expect(database.acknowledged()).not.toEqual([]), START_MS);
   }

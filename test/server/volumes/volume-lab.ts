@@ -1,8 +1,11 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type VolumeSummary } from '#volumes/replicated';
 import { eventually } from '../../tools/eventually';
+import { connection, Database } from '../database';
 import { type HostCommand, ServersLab, START_MS } from '../servers-lab';
+
+export { connection };
 
 export const needs = ['nats', 'root', 'nft', 'ip', 'postgres', 'btrfs'] as const;
 
@@ -75,17 +78,8 @@ export class VolumeLab {
     );
   }
 
-  /** @param hasWalClaim puts the WAL on a second claim, so that the database is consistent only if both are from one moment */
   async startDatabase(storageClass: string, size: string, hasWalClaim = false): Promise<void> {
-    let text = readFileSync(join(__dirname, '../../../examples/postgres/postgres.yaml'), 'utf8').replace('1Gi', size);
-    text += `        storageClassName: ${storageClass}\n`;
-    if (hasWalClaim) {
-      text += text.split('volumeClaimTemplates:\n')[1]!.replace('name: data', 'name: wal');
-      text = text
-        .replace(/ *- \{ name: data, .*\n/g, (line) => line + line.replaceAll('data', 'wal'))
-        .replace('initdb ', '$&--waldir=/wal/wal ');
-    }
-    await this.apply(text);
+    await new Database(this.servers).apply(this.client, { storageClass, size, hasWalClaim });
     await this.query('create table written (n serial primary key, at timestamptz default clock_timestamp())');
   }
 
@@ -168,7 +162,3 @@ export class VolumeLab {
     return this.sh(`kubectl exec ${name} -- sh -ec '${script}'`);
   }
 }
-
-/** Sets the variables of PostgreSQL's clients. */
-export const connection =
-  'export PGUSER=postgres PGPASSWORD=change-me PGCONNECT_TIMEOUT=3 PGHOST=$(kubectl get pod postgres-0 -o jsonpath={.status.podIP})';
