@@ -8,6 +8,7 @@ import { eventually } from '../tools/eventually';
 import { kubectlPath } from '../tools/kubernetes-clients';
 import { describeWith } from '../tools/requirements';
 import { unpackRelease } from './release';
+import { concernsNestor, listDenials } from './selinux-denials';
 import { execute, shell } from './shell';
 import { VirtualMachine } from './virtual-machine';
 
@@ -37,6 +38,10 @@ jest.setTimeout(30 * 60_000);
 
 describeWith(['root', 'qemu', 'busybox'], 'a server with SELinux enforcing', () => {
   let machine: VirtualMachine;
+  /** The boot runs some of the programs that Nestor runs, such as mount. */
+  let denialsOfBoot: number;
+  const readDenials = async (): Promise<string[]> =>
+    listDenials(await machine.sh('journalctl --no-pager --output cat'));
   const file = (name: string): string => join(machine.logs, name);
   const kubectl = async (args: string): Promise<string> =>
     shell(
@@ -54,6 +59,7 @@ describeWith(['root', 'qemu', 'busybox'], 'a server with SELinux enforcing', () 
 
   beforeAll(async () => {
     machine = await VirtualMachine.boot({ image: 'selinux', index: 1, kernelArguments: ['security=selinux'], prepare });
+    denialsOfBoot = (await readDenials()).length;
     // As in docs/reference/runtimes.md, but without -P, which takes minutes in emulation. Hardened hosts also have this umask.
     await machine.sh(`setsebool allow_execmem on; umask 077
       nestor server check
@@ -86,12 +92,18 @@ describeWith(['root', 'qemu', 'busybox'], 'a server with SELinux enforcing', () 
     expect(await eventually(() => kubectl(request), 120_000)).toBe('empty\n');
   });
 
+  it('runs the server in the context that its unit names', async () => {
+    const context = await machine.sh(
+      'cat /proc/$(systemctl show --property MainPID --value nestor-server)/attr/current',
+    );
+    expect(context).toMatch(/^unconfined_u:unconfined_r:unconfined_t:/);
+  });
+
   it('is healthy, and the policy denies its programs nothing', async () => {
     // With one server, the replicated volume lacks a standby.
     await kubectl('delete pod/level pvc/level --timeout 3m');
     await machine.waitUntilHealthy();
     expect(await machine.sh('getenforce')).toBe('Enforcing\n');
-    const denials = (await machine.sh('journalctl --no-pager --output cat')).match(/avc: +denied.*/g) ?? [];
-    expect(denials.filter((line) => /scontext=unconfined_u/.test(line))).toEqual([]);
+    expect((await readDenials()).slice(denialsOfBoot).filter(concernsNestor)).toEqual([]);
   });
 });
