@@ -31,6 +31,12 @@ const pages = {
   '/compose/team99/team99': '#1',
 };
 
+// docs/reference/performance.md has 0.56 s for the table of pods, 2.7 times that for the overview, and up to 1.6 times for the other pages.
+// The limits are about twice those ratios. The table's own limit also allows for a machine of half the speed.
+const MAX_TABLE_MS = 2_500;
+const MAX_OVERVIEW_RATIO = 5.5;
+const MAX_PAGE_RATIO = 3.2;
+
 describeWith(['nats', 'root', 'nft', 'ip', 'postgres', 'chromium', 'busybox'], 'a server with 100 projects', () => {
   let servers: ServersLab;
   let browser: Browser;
@@ -42,7 +48,7 @@ describeWith(['nats', 'root', 'nft', 'ip', 'postgres', 'chromium', 'busybox'], '
     await servers?.destroy();
   });
 
-  it('shows each page of the dashboard', async () => {
+  it('shows each page of the dashboard within a few times what the table of pods takes', async () => {
     servers = await ServersLab.create(1);
     await servers.init('host1', '--runtime native --ingress');
     const file = `${servers.directory}/compose.yaml`;
@@ -67,16 +73,22 @@ describeWith(['nats', 'root', 'nft', 'ip', 'postgres', 'chromium', 'busybox'], '
       for (const [path, text] of Object.entries(pages)) {
         await admin.visit(path);
         const shownAt = `document.querySelector('main')?.textContent.includes('${text}') && performance.now()`;
-        const poll = `new Promise((done) => { const look = () => { const at = ${shownAt}; at || performance.now() > 20000 ? done(at) : requestAnimationFrame(look); }; look(); })`;
+        const poll = `new Promise((done) => { const look = () => { const at = ${shownAt}; at || performance.now() > 20000 ? done(performance.now()) : requestAnimationFrame(look); }; look(); })`;
         const ms = await admin.page.evaluate<number>(poll);
         expect(await admin.page.getByRole('main').textContent()).toContain(text);
         times.get(path)!.push(ms);
         expect(await admin.page.getByRole('alert').allTextContents()).toEqual([]);
       }
     const median = (path: string): number => times.get(path)!.toSorted((a, b) => a - b)[2]!;
+    const tableMs = median('/resources/pods');
+    const slowPages: string[] = [];
     for (const path of times.keys()) {
-      const ratio = (median(path) / median('/resources/pods')).toFixed(1);
-      process.stdout.write(`${path.padEnd(24)} ${median(path).toFixed(0)} ms, ${ratio} times the table of pods\n`);
+      const ratio = median(path) / tableMs;
+      const figure = `${path.padEnd(24)} ${median(path).toFixed(0)} ms, ${ratio.toFixed(1)} times the table of pods`;
+      process.stdout.write(`${figure}\n`);
+      if (ratio > (path === '/' ? MAX_OVERVIEW_RATIO : MAX_PAGE_RATIO)) slowPages.push(figure);
     }
+    expect(tableMs).toBeLessThan(MAX_TABLE_MS);
+    expect(slowPages).toEqual([]);
   });
 });
