@@ -17,7 +17,14 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'the visitors of a single server', (
   const sh = (command: string): Promise<string> => lab.sh('host1', command).catch(lab.throwWithLogs);
   const curl = (address = '10.0.0.11'): string =>
     `curl -fsS -m 20 --connect-timeout 4 -w '\\n' --no-buffer --cacert ${file('tls.crt')} --resolve 'shop.test:443:${address}' https://shop.test`;
-  const pids = (names = 'ingress|dns'): Promise<string> => sh(`pgrep -f '[n]estor run (${names})' || true`);
+  const pids = async (names = 'ingress|dns'): Promise<string[]> =>
+    (await sh(`pgrep -f '[n]estor run (${names})' || true`)).match(/\d+/g) ?? [];
+  /** Fails unless exactly one ingress runs. */
+  async function ingressPid(): Promise<string> {
+    const found = await pids('ingress');
+    expect(found).toHaveLength(1);
+    return found[0]!;
+  }
   /** On an existing server, `init` only starts the unit and waits. */
   const untilReady = (): Promise<string> => sh('nestor server init');
 
@@ -38,13 +45,13 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'the visitors of a single server', (
   }
 
   async function expectUnnoticed(operation: () => Promise<unknown>): Promise<void> {
-    const before = await pids('ingress');
+    const before = await ingressPid();
     expect(await visitDuring(operation)).toEqual([[], []]);
-    expect(await pids('ingress')).toBe(before);
+    expect(await ingressPid()).toBe(before);
   }
 
   async function expectHandover(operation: () => Promise<unknown>): Promise<void> {
-    const before = await pids('ingress');
+    const before = await ingressPid();
     let isOver = false;
     // One of these is nearly always in flight.
     const slowErrors = async (): Promise<string[]> => {
@@ -56,8 +63,7 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'the visitors of a single server', (
     // The codes of a refused connection, and of one that is reset before its handshake.
     expect([slow, ...others].flat().filter((error) => !/^curl: \((7|35)\)/.test(error))).toEqual([]);
     for (const errors of others) expect(errors.length).toBeLessThan(2 * REQUESTS_PER_SECOND);
-    expect(await pids('ingress')).toMatch(/^\d+\n$/);
-    expect(await pids('ingress')).not.toBe(before);
+    expect(await ingressPid()).not.toBe(before);
   }
 
   beforeAll(async () => {
@@ -132,7 +138,7 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'the visitors of a single server', (
     });
 
     it('get a new ingress when the adopted one is killed', async () => {
-      await sh(`kill -KILL ${await pids('ingress')}`);
+      await sh(`kill -KILL ${await ingressPid()}`);
       expect(await eventually(() => lab.sh('host2', `${curl()}/relay`), START_MS)).toBe('relayed\n');
     });
 
@@ -141,8 +147,10 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'the visitors of a single server', (
     );
 
     it('get a new ingress from a restart if the old one hangs', async () => {
-      await sh(`kill -STOP ${await pids('ingress')} systemctl restart nestor-server`).then(untilReady);
+      const hanging = await ingressPid();
+      await sh(`kill -STOP ${hanging}; systemctl restart nestor-server`).then(untilReady);
       expect(await lab.sh('host2', `${curl()}/relay`)).toBe('relayed\n');
+      expect(await ingressPid()).not.toBe(hanging);
     });
 
     it('do not notice restarts in the foreground, where Ctrl-C ends everything', async () => {
@@ -157,13 +165,13 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'the visitors of a single server', (
         await sh('nestor server config set components.gateway.EVENT_TTL=3h');
       });
       expect(await lab.supervisors.get('host1')!.stop('SIGINT')).toBe(0);
-      expect(await pids()).toBe('');
+      expect(await pids()).toEqual([]);
       await untilReady();
     });
 
     it('are no longer served when the ingress is turned off', async () => {
       await sh('nestor server config set ingress=false');
-      expect(await pids('ingress')).toBe('');
+      expect(await pids('ingress')).toEqual([]);
       await sh('nestor server config set ingress=true');
     });
 
@@ -176,13 +184,13 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'the visitors of a single server', (
 
     it('are served for a limited time without a supervisor', async () => {
       await sh(crash);
-      await eventually(async () => expect(await pids()).toBe(''), START_MS);
+      await eventually(async () => expect(await pids()).toEqual([]), START_MS);
       await untilReady();
     });
   });
 
   it('are no longer served when the unit stops', async () => {
     await sh('systemctl stop nestor-server');
-    expect(await pids()).toBe('');
+    expect(await pids()).toEqual([]);
   });
 });
