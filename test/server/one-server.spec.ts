@@ -146,6 +146,7 @@ describeWith(
       }
       const run = 'nestor compose run --context prod --namespace shop --rm web busybox cat /www/index.html';
       expect(await onLaptop(`echo unfinished >index.html; ${run}`)).toBe('second\n');
+      expect(await onLaptop(run.replace('--rm', '--rm --build'))).toBe('unfinished\n');
     });
 
     it('rolls the project back to its first upload and restarts it, without a failed request', async () => {

@@ -14,4 +14,5 @@ export {
 export { isArchiveName, openArchive } from './src/archive-file';
 export { formatSize, type ImageReporter, type Progress } from './src/image-reporter';
 export { buildForPlatforms } from './src/platform-builds';
+export { withPrivateTags } from './src/private-tags';
 export { restartWorkloads } from './src/restart-workloads';

@@ -1,5 +1,16 @@
 /** The objects and annotations of uploaded images (ADR 57), without the code that transfers them. */
-export { formatPins, imageNamesOf, listPins, pinAnnotation, type Pins, readPins, taggedName } from './src/pins';
+export { completePins, readLatestUploads } from './src/latest-uploads';
+export {
+  annotatePins,
+  formatPins,
+  imageNamesOf,
+  listPins,
+  pinAnnotation,
+  type Pins,
+  readPins,
+  selectPins,
+  taggedName,
+} from './src/pins';
 export {
   blobsOf,
   type ImageVersion,

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Pod, resources } from '#api';
 import { pauseCode, staticElf } from '#images';
+import { readPins } from '#images/pins';
 import { UploadsClient } from '#images/uploads';
 import { type DeepReadonly } from '#machinery';
 import { FakeRegistry } from '../../engine/runtime/images/fake-registry';
@@ -133,6 +134,37 @@ describeWith(['root', 'docker'], 'the platforms of images, uploaded by a user wh
     writeFileSync(join(folder, 'compose.yaml'), JSON.stringify({ services: { web: { build: '.', image } } }));
     await nestor('compose', 'build', '--namespace', namespace);
     expect(await fetchOnBoth()).toEqual(['base for amd64', 'base for arm64']);
+  });
+
+  it("deploys a Compose project's own build after a colleague's upload, and leaves no temporary tag", async () => {
+    await setNodes('amd64');
+    await lab.client.create(resources.roleBindings, {
+      metadata: { namespace, name: 'deployer' },
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' },
+      subjects: [{ kind: 'User', name: 'ann' }],
+    });
+    writeDockerfile('both');
+    // The lab has no controllers, so the service has no replica to wait for.
+    const web = { build: '.', image, restart: 'always', scale: 0 };
+    writeFileSync(join(folder, 'compose.yaml'), JSON.stringify({ services: { web } }));
+    const key = { namespace, name: 'web' };
+    const up = () => nestor('compose', 'up', '--namespace', namespace, '--wait-timeout=20');
+    const deployed = async () => [
+      ...readPins((await lab.client.get(resources.deployments, key)).spec?.template).values(),
+    ];
+    await up();
+    const own = await deployed();
+
+    await load(saveWithIndex(`${image}:latest`, variantsOf('colleague')));
+    expect(await up()).toContain('Service web unchanged');
+    await load(saveWithIndex(`${image}:latest`, variantsOf('colleague')));
+    await lab.client.patch(resources.deployments, key, 'merge', {
+      spec: { template: { metadata: { annotations: { restarted: 'now' } } } },
+    });
+    expect(await deployed()).toEqual([digestOf(variantsOf('colleague').amd64.config)]);
+    expect(await up()).toContain('Service web updated');
+    expect(await deployed()).toEqual(own);
+    expect(execFileSync('docker', ['images', '-q', 'nestor.local/building'], { encoding: 'utf8' })).toBe('');
   });
 
   it('uploads nothing if the builder fails for one platform, and names the way out', async () => {

@@ -11,6 +11,7 @@ import {
   nameOfContext,
   openArchive,
   restartWorkloads,
+  withPrivateTags,
 } from '#images/build';
 import { shortId } from '#images/pins';
 import type { RemoteImages } from '#images/remote';
@@ -33,8 +34,10 @@ export async function buildImage(context: string, flags: readonly string[], opti
   if (remote !== undefined) {
     const platforms = await remote.checkUpload(names);
     const builder = await findBuilder(options.builder);
-    const sources = await buildForPlatforms(builder, { context, names, flags }, platforms, terminalReporter);
-    await remote.copy(builder, sources, names);
+    await withPrivateTags(builder, terminalReporter, async (tags) => {
+      const sources = await buildForPlatforms(tags, { context, names, flags }, platforms, terminalReporter);
+      await remote.copy(builder, sources, names);
+    });
     if (options.restart) await restart(options, names, remote);
     return;
   }

@@ -118,7 +118,8 @@ export class Shop {
       .sort();
   }
 
-  private open(
+  /** A session with a file of this content. */
+  open(
     content: object,
     { file = 'compose.yaml', profiles }: Selection,
     find: (source: ProjectOptions) => FoundProject,

@@ -1,6 +1,6 @@
 import { type PodSpec, type PodTemplateSpec, type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { imageNamesOf, type Pins, readPins } from '#images/pins';
+import { annotatePins, completePins, imageNamesOf, type Pins, readPins } from '#images/pins';
 import { type DeepReadonly, errorMessage, ignoring, type KubernetesObject } from '#machinery';
 
 /** What Deployments, StatefulSets and DaemonSets have in common. */
@@ -28,7 +28,7 @@ export interface Restarts {
  * Restarts the Deployments, StatefulSets and DaemonSets that use one of the images, as `kubectl rollout restart`
  * does. Does not wait for their new pods.
  * @param images normalized names
- * @param uploads limits it to the workloads of one namespace that run another version
+ * @param uploads limits it to the workloads of one namespace that run another version, and pins them to these uploads
  */
 export async function restartWorkloads(
   client: ObjectClient,
@@ -57,7 +57,10 @@ export async function restartWorkloads(
         continue;
       }
       try {
-        const patch = { spec: { template: { metadata: { annotations } } } };
+        // Admission would choose the latest upload, which may be somebody else's by now.
+        const versions =
+          uploads && annotatePins(await completePins(client, namespace, spec?.template?.spec, uploads.uploaded));
+        const patch = { spec: { template: { metadata: { annotations: { ...annotations, ...versions } } } } };
         await ignoring(
           client.patch(kind, { namespace, name }, 'merge', patch, { fieldManager: 'kubectl-rollout' }),
           'NotFound',

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { type PodSpec, type PodTemplateSpec } from '#api';
 import { type DeepReadonly } from '#machinery';
 import { normalizeImage } from '../../src/normalize-image';
@@ -22,6 +23,21 @@ export function listPins(object: DeepReadonly<PodTemplateSpec> | undefined): [st
 
 export function formatPins(pins: Iterable<readonly [string, string]>): string {
   return [...pins].map(([image, id]) => `${image}=${id}`).join(' ');
+}
+
+/** The annotation for a rollout of exactly these versions. It is unique, because admission moves an unchanged one to the latest uploads. */
+export function annotatePins(pins: Pins): Record<string, string> {
+  return pins.size === 0 ? {} : { [pinAnnotation]: `${formatPins(pins)} ${randomUUID()}` };
+}
+
+/** The pins of the images that a pod uses, in the order in which admission writes them. */
+export function selectPins(spec: DeepReadonly<PodSpec> | undefined, pins: Pins): Pins {
+  return new Map(
+    imageNamesOf(spec).flatMap((image): [string, string][] => {
+      const id = pins.get(image);
+      return id === undefined ? [] : [[image, id]];
+    }),
+  );
 }
 
 /** The normalized name. Undefined if an image cannot have it as a tag: it is invalid, an ID, or has a digest. */

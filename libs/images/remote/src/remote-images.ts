@@ -25,6 +25,7 @@ export class RemoteImages {
     public access: ClusterAccess,
     readonly namespace: string,
     private readonly reporter: ImageReporter,
+    private readonly options: Pick<SendOptions, 'keepsLatest'> = {},
   ) {}
 
   /** Fails early if an upload of these names would be refused. Resolves with the platforms to upload. */
@@ -113,7 +114,7 @@ export class RemoteImages {
       this.reporter.say(`Uploaded ${names.join(', ')} (${shortId(id)}) to the namespace ${this.namespace}: ${sent}`);
     };
     const onProgress = (bytes: number): void => line.show(() => `sending ${formatSize(bytes)}`);
-    const options = { connect: () => this.connect(), platforms, clock: systemClock, onProgress, warn };
+    const options = { ...this.options, connect: () => this.connect(), platforms, clock: systemClock, onProgress, warn };
     const upload = (): Promise<void> => withScratch('upload', (scratch) => work({ ...options, scratch }, report));
     try {
       await (this.reporter.duringUpload?.(upload) ?? upload());

@@ -23,6 +23,8 @@ export interface SendOptions {
   readonly platforms: readonly Platform[];
   /** An empty directory, which the caller removes. */
   readonly scratch: string;
+  /** See `UploadRequest`. */
+  readonly keepsLatest?: boolean;
   readonly clock: Clock;
   readonly onProgress: (sentBytes: number) => void;
   readonly warn: (message: string) => void;
@@ -130,7 +132,10 @@ async function sendImage(
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const client = await options.connect();
     try {
-      const { missing, warnings, isMultiPlatform } = await client.commit(request);
+      const { missing, warnings, isMultiPlatform } = await client.commit({
+        ...request,
+        keepsLatest: options.keepsLatest,
+      });
       if (others.length > 0 && !isMultiPlatform)
         throw badRequest('this server takes one platform for each image; upgrade all servers, or pass one --platform');
       for (const digest of missing) await send(client, digest);

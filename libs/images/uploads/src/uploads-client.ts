@@ -13,6 +13,8 @@ export interface UploadRequest {
   /** Replaces `id`, so that a server without `isMultiPlatform` stores nothing instead of only the first platform. */
   readonly multiPlatformId?: string;
   readonly names?: readonly string[];
+  /** A name that has versions keeps its latest one, so only pods with a pin get this image. Older servers ignore it. */
+  readonly keepsLatest?: boolean;
 }
 
 export interface UploadResponse {

@@ -53,7 +53,8 @@ export class UploadCommitter {
   }
 
   /** May be repeated, also on another server. */
-  async commit(namespace: string, user: string, { id, names = [] }: UploadRequest): Promise<UploadResponse> {
+  async commit(namespace: string, user: string, request: UploadRequest): Promise<UploadResponse> {
+    const { id, names = [], keepsLatest = false } = request;
     const platforms = this.nodePlatforms();
     const cluster = { platforms, isMultiPlatform: true };
     const respond = (missing: readonly string[], warnings: string[] = []) => ({ ...cluster, missing, warnings });
@@ -76,7 +77,8 @@ export class UploadCommitter {
     if (!(await this.copies.copyToAnotherServer(namespace, blobs)))
       warnings.push('the cluster has one server, so only backups have another copy of the image');
     const version = { id, layers, bytes, uploadedAt: formatTime(this.clock.now()), uploadedBy: user };
-    for (const name of names) await this.record(namespace, name, { ...version, platforms: built.map(formatPlatform) });
+    for (const name of names)
+      await this.record(namespace, name, { ...version, platforms: built.map(formatPlatform) }, keepsLatest);
     // The removal of another image may have taken a shared layer meanwhile.
     return respond((await this.gather(namespace, blobs)).missing, warnings);
   }
@@ -119,19 +121,25 @@ export class UploadCommitter {
     return { missing, bytes };
   }
 
-  private async record(namespace: string, image: string, version: ImageVersion, attempt = 1): Promise<void> {
+  private async record(
+    namespace: string,
+    image: string,
+    version: ImageVersion,
+    keepsLatest: boolean,
+    attempt = 1,
+  ): Promise<void> {
     const metadata = { namespace, name: objectNameOf(image) };
     const existing = await ignoring(this.client.get(uploadedImages, metadata), 'NotFound');
-    const spec = {
-      image,
-      versions: [version, ...(existing?.spec.versions ?? []).filter(({ id }) => id !== version.id)],
-    };
+    const earlier = existing?.spec.versions ?? [];
+    const others = earlier.filter(({ id }) => id !== version.id);
+    const isLatest = !keepsLatest || earlier[0]?.id === version.id;
+    const spec = { image, versions: others.toSpliced(isLatest ? 0 : 1, 0, version) };
     try {
       if (existing === undefined) await this.client.create(uploadedImages, { metadata, spec });
       else await this.client.update(uploadedImages, { ...existing, spec });
     } catch (error) {
       if (attempt === MAX_WRITE_ATTEMPTS || !hasReason(error, 'Conflict', 'AlreadyExists')) throw error;
-      await this.record(namespace, image, version, attempt + 1);
+      await this.record(namespace, image, version, keepsLatest, attempt + 1);
     }
   }
 

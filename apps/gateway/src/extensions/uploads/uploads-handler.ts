@@ -81,10 +81,11 @@ export class UploadsHandler {
   }
 
   private async commit(request: ApiRequest, namespace: string): Promise<ApiResult> {
-    const { multiPlatformId, id = multiPlatformId, names = [] } = await readObject(request);
+    const { multiPlatformId, id = multiPlatformId, names = [], keepsLatest = false } = await readObject(request);
     if (!isStringList(names) || (id !== undefined && (typeof id !== 'string' || names.length === 0)))
       throw badRequest('an upload needs an id and names');
-    return jsonResult(200, await this.committer.commit(namespace, request.user.name, { id, names }));
+    if (typeof keepsLatest !== 'boolean') throw badRequest('keepsLatest must be true or false');
+    return jsonResult(200, await this.committer.commit(namespace, request.user.name, { id, names, keepsLatest }));
   }
 
   /** Leaves the connection open if the reader stops early, so that the client gets the reason. */

@@ -14,12 +14,10 @@ import {
   serviceLabel,
   type ServicePlan,
 } from '#compose';
-import { readPins } from '#images/pins';
+import { annotatePins, type Pins, selectPins } from '#images/pins';
 import { UserError } from '#machinery';
 import { startOnAttachAnnotation } from '#pods';
-import { isWorkload, type LiveObject, type ProjectObjects } from '../state/project-objects';
-import { imageIdsOf, pinImages } from '../state/revisions';
-import { type LiveWorkload } from '../state/service-state';
+import { type LiveObject, type ProjectObjects } from '../state/project-objects';
 import { saltOf } from '../up/private-values';
 import { type UpOptions } from '../up/up-flags';
 import { type ProcessOptions } from './exec';
@@ -87,6 +85,7 @@ export function withOneOff(
 /** Creates the pod. It lacks the service's label, so it is no replica and gets none of their traffic. */
 export async function createOneOffPod(
   service: ServicePlan,
+  pins: Pins,
   objects: ProjectObjects,
   isAttached: boolean,
 ): Promise<LiveObject> {
@@ -99,11 +98,6 @@ export async function createOneOffPod(
   const policies: NetworkPolicy[] = service.objects.filter(({ kind }) => kind === 'NetworkPolicy');
   const secrets = service.objects.filter(saltOf);
   const isGated = policies.length + secrets.length > 0;
-  const workloads: LiveWorkload[] = (await objects.owned()).filter(isWorkload);
-  const live = workloads.find((one) => one.metadata?.name === service.workload.metadata.name);
-  // After a rollback, the image that was built for the service, or for another one, is not the latest upload.
-  const built = (service.build ? [service.workload] : workloads).flatMap(imageIdsOf);
-  const isPinned = built.some(([, id]) => [...readPins(live?.spec?.template).values()].includes(id));
   const manifest: Manifest & Pod = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -113,7 +107,7 @@ export async function createOneOffPod(
       labels: { ...labels, ...matchLabels, [roleLabel]: 'one-off', [oneOffLabel]: labelValue(service.name) },
       annotations: {
         ...metadata.annotations,
-        ...(isPinned && pinImages(live?.spec?.template)),
+        ...annotatePins(selectPins(spec, pins)),
         ...(isAttached && { [startOnAttachAnnotation]: service.container.name }),
       },
     },

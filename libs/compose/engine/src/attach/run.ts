@@ -34,10 +34,14 @@ export async function runOnce(
   options: RunOptions & { readonly waitTimeout: number },
   terminal: RunTerminal,
 ): Promise<{ podName: string; exitCode?: number }> {
-  const { services, observer } = await startProject(session, project, { ...options, named: [name], oneOff: name });
+  const { services, pins, observer } = await startProject(session, project, {
+    ...options,
+    named: [name],
+    oneOff: name,
+  });
   const service = services.find((one) => one.name === name);
   if (service === undefined) throw new Error(`the plan of ${project.name} lacks the service ${name}`);
-  const pod = await createOneOffPod(service, session.objects, options.detach !== true);
+  const pod = await createOneOffPod(service, pins, session.objects, options.detach !== true);
   const exitCode = await new OneOffRun(pod, session, observer, terminal).run(options);
   return { podName: pod.metadata?.name ?? '', exitCode };
 }

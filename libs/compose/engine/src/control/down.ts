@@ -2,6 +2,7 @@ import { resources } from '#api';
 import { directoryLabel } from '#compose';
 import { ignoring } from '#machinery';
 import { findDataAtRisk } from '../state/container-data';
+import { deleteVersionHolds } from '../state/held-versions';
 import { removeNamespaceIfEmpty } from '../state/namespace';
 import { recordNodePaths } from '../state/node-paths';
 import { isClaim, isWorkload, type LiveObject, serviceOf, shownName } from '../state/project-objects';
@@ -51,7 +52,9 @@ export async function down(session: Session, named: readonly string[], options: 
   }
   const staying = owned.filter((object) => isWorkload(object) && !removable.includes(object));
   if (named.length === 0) reportKeptServices(session, staying);
-  const releases = staying.length === 0 && named.length === 0 ? await listReleases(objects) : [];
+  const isWholeProject = staying.length === 0 && named.length === 0;
+  if (isWholeProject) await deleteVersionHolds(objects);
+  const releases = isWholeProject ? await listReleases(objects) : [];
   await deleteReleases(objects, releases);
   if (releases.length > 0) reporter.say(`Releases of ${objects.project} removed`);
   await removeOrKeepClaims(session, named, owned, staying, options);

@@ -24,7 +24,7 @@ export async function takeSnapshot(objects: ProjectObjects) {
     .map((live) => {
       const manifest = toStartedManifest(live);
       if (live.kind === 'Service') removeAllocations(manifest);
-      // Admission pins only the pods of a Job.
+      // A Job has pins only for the images that were built for it. Admission adds the others to its pods.
       const annotations = live.kind === 'Job' && (manifest as Job).spec?.template.metadata?.annotations;
       if (annotations) Object.assign(annotations, pinImages(selectPods(live, pods)[0]));
       return manifest;

@@ -7,6 +7,7 @@ import { deadlineGraceAnnotation, isPodTerminal, signalAnnotation } from '#pods'
 import { splitByService } from '../state/pod-members';
 import { type LivePod, podStateOf } from '../state/pod-state';
 import { type LiveObject, type ProjectObjects, shownName } from '../state/project-objects';
+import { pinImages } from '../state/revisions';
 import { type LiveWorkload, selectPods } from '../state/service-state';
 
 /** On a stopped workload: the replicas that a Deployment had. In the node selector of a stopped DaemonSet, it matches no node. */
@@ -78,15 +79,20 @@ export async function stopWorkload(
     // Suspending a Job deletes its active pods. The Job waits 10 s before it replaces one that has ended.
     await waitForEnd();
   }
-  await objects.patch(workload, { spec: idleSpecs[kind] });
+  await objects.patch(workload, { spec: kind === 'DaemonSet' ? markDaemonSet(workload, 'true') : idleSpecs[kind] });
   await waitForEnd();
 }
 
 const idleSpecs: Record<string, object> = {
   Deployment: { replicas: 0 },
   Job: { suspend: true },
-  DaemonSet: { template: { spec: { nodeSelector: { [stoppedKey]: 'true' } } } },
 };
+
+/** The patch of the spec that stops a DaemonSet, or with null starts it. It changes the template, so it must repeat the pins. */
+function markDaemonSet({ spec }: LiveWorkload, stopped: 'true' | null): object {
+  const metadata = { annotations: pinImages(spec?.template) };
+  return { template: { metadata, spec: { nodeSelector: { [stoppedKey]: stopped } } } };
+}
 
 /** A ReplicaSet would delete or replace the pods. So they pass to the Deployment, which creates no ReplicaSet while it is paused. */
 async function detachPods(objects: ProjectObjects, deployment: LiveWorkload): Promise<void> {
@@ -139,7 +145,7 @@ export async function startWorkload(objects: ProjectObjects, workload: LiveWorkl
     const running = pods.filter((pod) => !hasExited(pod));
     if (hasEnded) await repeatJob(objects, workload);
     else if (running.length < Math.min(pods.length, (workload as Job).spec?.completions ?? 1))
-      await repeatExitedReplicas(objects, workload);
+      await replaceJobKeepingPods(objects, workload);
     else return false;
     return true;
   }
@@ -154,7 +160,7 @@ export async function startWorkload(objects: ProjectObjects, workload: LiveWorkl
   const spec =
     workload.kind === 'Deployment'
       ? { paused: null, replicas: Number(workload.metadata?.annotations?.[stoppedKey]) }
-      : { template: { spec: { nodeSelector: { [stoppedKey]: null } } } };
+      : markDaemonSet(workload, null);
   await objects.patch(workload, { metadata: { annotations: { [stoppedKey]: null } }, spec });
   return true;
 }
@@ -165,8 +171,8 @@ async function repeatJob(objects: ProjectObjects, job: LiveWorkload): Promise<vo
   await objects.client.create(resources.jobs, toStartedManifest(job));
 }
 
-/** The copy of the Job has the same selector, and so adopts the replicas that still run. */
-async function repeatExitedReplicas(objects: ProjectObjects, job: LiveWorkload): Promise<void> {
+/** The copy of the Job has the same selector, and so adopts the replicas that still run. It repeats the others. */
+export async function replaceJobKeepingPods(objects: ProjectObjects, job: LiveWorkload): Promise<void> {
   const { client, namespace } = objects;
   const { metadata } = toStartedManifest(job);
   const { name, annotations } = metadata;

@@ -197,9 +197,8 @@ class ServiceWatcher {
     this.session.reporter.say(`${build ? 'Rebuilding' : 'Restarting'} service "${name}" after changes were detected`);
     const current = { ...project, services: { ...project.services, [name]: service } };
     const { waitTimeout, onUp } = this.request;
-    onUp(
-      await up(this.session, current, { named: [name], waitTimeout, detach: true, deps: false, build, forceRecreate }),
-    );
+    const flags = { waitTimeout, detach: true, deps: false, build, keepsImages: !build, forceRecreate };
+    onUp(await up(this.session, current, { ...flags, named: [name] }));
     await this.sync();
   }
 

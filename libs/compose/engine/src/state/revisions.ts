@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { type PodTemplateSpec } from '#api';
 import { digestOf, type ServicePlan } from '#compose';
-import { formatPins, pinAnnotation, readPins } from '#images/pins';
+import { annotatePins, pinAnnotation, type Pins, readPins } from '#images/pins';
 import { compareText, type DeepReadonly } from '#machinery';
 import { type LiveObject, serviceOf } from './project-objects';
 import { type LiveWorkload, revisionAnnotation } from './service-state';
@@ -64,10 +64,23 @@ export function renewPods(workload: LiveWorkload): Record<string, string> {
   return { [revisionAnnotation]: revision, ...pinImages(workload.spec?.template) };
 }
 
-/** The annotation for the versions that `source` has. It is unique, because admission moves an unchanged one to the latest uploads. */
+/** The annotation for the versions that `source` has. Without it, a changed template gets the latest uploads. */
 export function pinImages(source: DeepReadonly<PodTemplateSpec> | undefined): Record<string, string> {
-  const pins = readPins(source);
-  return pins.size === 0 ? {} : { [pinAnnotation]: `${formatPins(pins)} ${randomUUID()}` };
+  return annotatePins(readPins(source));
+}
+
+/** Whether the workload pins one of these images to another version. */
+export function contradictsPins({ spec }: LiveWorkload, pins: Pins): boolean {
+  return [...readPins(spec?.template)].some(([image, id]) => (pins.get(image) ?? id) !== id);
+}
+
+/** A copy of a workload whose pods have this value of the annotation for versions, or none. */
+export function withPinAnnotation(workload: LiveWorkload, value: string | undefined): LiveWorkload {
+  const changed = structuredClone(workload) as Workload;
+  const annotations = changed.spec?.template.metadata?.annotations ?? {};
+  if (value === undefined) delete annotations[pinAnnotation];
+  else annotations[pinAnnotation] = value;
+  return changed;
 }
 
 function withRevision(workload: Workload, revision: string): Workload {

@@ -1,9 +1,18 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Build, type ServicePlan } from '#compose';
-import { type Builder, buildForPlatforms, checkedName, findBuilder, imageIdIn, withScratch } from '#images/build';
+import {
+  type Builder,
+  buildForPlatforms,
+  checkedName,
+  findBuilder,
+  imageIdIn,
+  withPrivateTags,
+  withScratch,
+} from '#images/build';
+import { type Pins } from '#images/pins';
 import { hasReason, UserError } from '#machinery';
-import { type Cluster, type Reporter } from '../state/session';
+import { type Cluster, type LocalCluster, type Reporter } from '../state/session';
 
 type Services = readonly Pick<ServicePlan, 'name' | 'build'>[];
 
@@ -15,15 +24,35 @@ interface BuildOptions {
   readonly isForced: boolean;
   /** The IDs of the images that the project's services run now. */
   readonly runningIds: ReadonlySet<string>;
+  /** The uploads are only for pods with a pin, and do not become the latest versions of their names. */
+  readonly keepsLatest?: boolean;
   readonly reporter: Reporter;
 }
 
-/** Builds the missing images, and brings them to the cluster. Resolves with the image ID of each service that has `build`. */
-export async function buildImages(services: Services, request: BuildOptions): Promise<Map<string, string>> {
-  const { cluster, isForced, runningIds, reporter } = request;
-  if (cluster.local === undefined) return buildAndUpload(services, request);
+export interface BuiltImages {
+  /** The image ID of each service that has `build`. */
+  readonly imageIds: ReadonlyMap<string, string>;
+  /** The uploaded versions. Empty for a cluster on this machine, whose images have no versions. */
+  readonly pins: Pins;
+}
+
+/** Builds the missing images, and brings them to the cluster. */
+export async function buildImages(services: Services, request: BuildOptions): Promise<BuiltImages> {
+  const { local } = request.cluster;
+  if (local !== undefined) return { imageIds: await buildHere(services, local, request), pins: new Map() };
+  const pins = await buildAndUpload(services, request);
+  const imageIds = new Map<string, string>();
+  for (const { name, build } of services) {
+    const id = build && pins.get(checkedName(build.tags[0] ?? ''));
+    if (id !== undefined) imageIds.set(name, id);
+  }
+  return { imageIds, pins };
+}
+
+async function buildHere(services: Services, local: LocalCluster, request: BuildOptions): Promise<Map<string, string>> {
+  const { isForced, runningIds, reporter } = request;
   const ids = new Map<string, string>();
-  const images = await cluster.local.openImages();
+  const images = await local.openImages();
   if (images.runtime === 'fake') {
     reporter.warn(undefined, 'nothing is built, because the pods of this cluster are simulated');
     return ids;
@@ -47,12 +76,12 @@ export async function buildImages(services: Services, request: BuildOptions): Pr
 }
 
 /** Always builds, because an image that happens to be on this machine may be older than the files. */
-async function buildAndUpload(services: Services, request: BuildOptions): Promise<Map<string, string>> {
-  const { cluster, namespace, isForced, reporter } = request;
-  const ids = new Map<string, string>();
+async function buildAndUpload(services: Services, request: BuildOptions): Promise<Pins> {
+  const { cluster, namespace, isForced, keepsLatest, reporter } = request;
   const builder = await unlessMissing(findBuilder(), request);
-  if (cluster.access === undefined || builder === undefined) return ids;
-  const remote = new (await import('#images/remote')).RemoteImages(cluster.access, namespace, reporter);
+  if (cluster.access === undefined || builder === undefined) return new Map();
+  const { RemoteImages } = await import('#images/remote');
+  const remote = new RemoteImages(cluster.access, namespace, reporter, { keepsLatest });
   const builds = new Map(services.flatMap(({ build }) => (build ? [[checkedName(build.tags[0] ?? ''), build]] : [])));
   const platforms = await remote.checkUpload([...builds.keys()]).catch((error: unknown) => {
     if (!(error instanceof UserError)) throw error;
@@ -62,17 +91,20 @@ async function buildAndUpload(services: Services, request: BuildOptions): Promis
       `nothing is built, so push ${[...builds.keys()].join(', ')} to a registry: ${error.message}`,
     );
   });
-  if (platforms === undefined) return ids;
-  // All builds come first, so that a failed one leaves the cluster unchanged.
-  const built = new Map<Build, string[]>();
-  for (const build of builds.values())
-    await withScratch('build', async (directory) => {
-      built.set(build, await buildForPlatforms(builder, await prepareBuild(build, directory), platforms, reporter));
-    });
-  for (const [{ tags }, sources] of built) await remote.copy(builder, sources, tags.map(checkedName));
-  for (const { name, build } of services)
-    if (build !== undefined) ids.set(name, remote.uploaded.get(checkedName(build.tags[0] ?? '')) ?? '');
-  return ids;
+  if (platforms === undefined) return new Map();
+  await withPrivateTags(builder, reporter, async (privateTags) => {
+    // All builds come first, so that a failed one leaves the cluster unchanged.
+    const built = new Map<Build, string[]>();
+    for (const build of builds.values())
+      await withScratch('build', async (directory) => {
+        built.set(
+          build,
+          await buildForPlatforms(privateTags, await prepareBuild(build, directory), platforms, reporter),
+        );
+      });
+    for (const [{ tags }, sources] of built) await remote.copy(builder, sources, tags.map(checkedName));
+  });
+  return remote.uploaded;
 }
 
 /** Without `--build`, a missing builder is only a warning. */

@@ -27,7 +27,7 @@ it.each([
   ['run with changed settings', { oneOff: 'tool' }, 'migrate', [id]],
   ['up --no-build', { build: false }, '', [id]],
   ['up --no-build that replaces a service', { build: false }, 'web', []],
-  ['run --build', { oneOff: 'tool', build: true }, '', []],
+  ['run --build', { oneOff: 'tool', build: true }, '', [id]],
   ['up', {}, '', []],
 ])('keeps a Job that was rolled back in step with the services: %s', async (_, flags, changed, versions) => {
   shop.api.edit(

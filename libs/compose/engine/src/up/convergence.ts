@@ -1,22 +1,50 @@
-import { type Deployment } from '#api';
+import { type Deployment, type PodTemplateSpec } from '#api';
 import { objectId, type ServicePlan } from '#compose';
-import { imageNamesOf, readPins } from '#images/pins';
-import { jsonEquals } from '#machinery';
+import {
+  annotatePins,
+  completePins,
+  formatPins,
+  imageNamesOf,
+  pinAnnotation,
+  type Pins,
+  readPins,
+  selectPins,
+} from '#images/pins';
+import { type DeepReadonly, jsonEquals } from '#machinery';
 import { addressKeyAnnotation, restartAnnotation } from '#pods';
-import { isStopped, keepOldestPods, listPods, overlaps, startWorkload } from '../control/workload-control';
+import {
+  hasExited,
+  isStopped,
+  keepOldestPods,
+  listPods,
+  overlaps,
+  replaceJobKeepingPods,
+  startWorkload,
+} from '../control/workload-control';
 import { type Change, isCurrent, type LiveObject, type ProjectObjects } from '../state/project-objects';
-import { formatAnnotation, pinImages, plannedRevision, renewPods } from '../state/revisions';
+import {
+  contradictsPins,
+  formatAnnotation,
+  pinImages,
+  plannedRevision,
+  renewPods,
+  withPinAnnotation,
+} from '../state/revisions';
 import { type LiveWorkload } from '../state/service-state';
 import { isRecreated, keepsDeployedImages, memberNames, type UpRequest } from './up-flags';
 
 /** On a workload: the IDs that its images had on this machine at the last `up`. */
 const imagesAnnotation = 'compose.nestor.dev/local-image-ids';
+/** A word among the pins of a Job: they are the images that an `up` has built, and not the result of a rollback. */
+const BUILT = 'built';
 
 export interface ConvergenceRequest {
   readonly services: readonly ServicePlan[];
   readonly existing: readonly LiveObject[];
   /** By service. Undefined if the cluster's images cannot be read. */
   readonly imageIds?: ReadonlyMap<string, string>;
+  /** The versions of uploaded images that the command has chosen. */
+  readonly pins: Pins;
   readonly flags: UpRequest;
 }
 
@@ -36,7 +64,7 @@ export class Convergence {
     const live = this.existingOf(service);
     if (live === undefined || this.recreated.has(service.name)) return true;
     if (live.kind === 'Job' && !isCurrent(live, service.workload)) return true;
-    // A rollback has pinned the Job, which otherwise runs the latest upload each time.
+    // A rollback has pinned the Job, which now leaves the versions of that release.
     if (live.kind === 'Job' && isPinned(live) && this.takesLatestUploads()) return true;
     return service.dependencies.some(({ name, restart }) => restart && this.recreated.has(name));
   }
@@ -58,16 +86,18 @@ export class Convergence {
     const { objects } = this;
     const { workload } = service;
     const live: LiveWorkload | undefined = await objects.find(workload.kind, workload.metadata.name);
-    if (live === undefined || this.replaces(service)) {
+    // Another command has deployed this dependency while `run` was building.
+    if (live && this.request.flags.oneOff !== undefined && this.existingOf(service) === undefined) return 'unchanged';
+    if (live === undefined || this.replaces(service) || (await this.runsOtherVersions(service, live))) {
       if (live !== undefined && isStopped(live)) await objects.remove([live]);
-      return objects.apply(workload, this.withNewPods(service, live));
+      return objects.apply(workload, await this.withNewPods(service, live));
     }
     if (isStopped(live) && live.kind === 'Deployment') {
       await objects.remove(await listPods(objects, live));
-      await objects.apply(workload, this.withNewPods(service, live));
+      await objects.apply(workload, await this.withNewPods(service, live));
       return 'started';
     }
-    const isStarted = await startWorkload(objects, live);
+    const isStarted = live.kind === 'Job' ? await this.startJob(service, live) : await startWorkload(objects, live);
     await keepOldestPods(objects, live, (workload as Deployment).spec?.replicas ?? 1);
     // With the annotations that the pods have, a new number of replicas replaces none of them.
     const scaled = this.annotate(service, live.spec?.template.metadata?.annotations);
@@ -80,6 +110,30 @@ export class Convergence {
     return isStarted ? 'started' : change;
   }
 
+  /** Resolves like `startWorkload`. */
+  private async startJob(service: ServicePlan, live: LiveWorkload): Promise<boolean> {
+    const job = withPinAnnotation(live, this.jobPinAnnotation(service, live));
+    if (await startWorkload(this.objects, job)) return true;
+    // The Job runs, but has no pins for its later pods. Its template is immutable.
+    if (!hasPins(live.spec?.template, this.pinsOf(service))) await replaceJobKeepingPods(this.objects, job);
+    return false;
+  }
+
+  /** The chosen versions that the service must run. `run` imposes none on a service that is deployed. */
+  private pinsOf(service: ServicePlan): Pins {
+    const { flags, pins } = this.request;
+    if (flags.oneOff !== undefined && this.existingOf(service) !== undefined) return new Map();
+    return selectPins(service.workload.spec?.template.spec, pins);
+  }
+
+  /** `live` may have changed since the command began. A Job without pins is judged by its pods, which admission has pinned. */
+  private async runsOtherVersions(service: ServicePlan, live: LiveWorkload): Promise<boolean> {
+    const pins = this.pinsOf(service);
+    if (hasPins(live.spec?.template, pins)) return false;
+    if (live.kind !== 'Job' || contradictsPins(live, pins)) return true;
+    return (await listPods(this.objects, live)).some((pod) => !hasExited(pod) && !hasPins(pod, pins));
+  }
+
   /** With `--no-build`, Jobs follow the other services, which leave their versions only when they are replaced. */
   private takesLatestUploads(): boolean {
     const { flags, services } = this.request;
@@ -88,10 +142,34 @@ export class Convergence {
     return flags.build !== false || pinned.some(({ name }) => this.recreated.has(name));
   }
 
-  private withNewPods(service: ServicePlan, live: LiveWorkload | undefined): ServicePlan['workload'] {
+  private keepsVersions(service: ServicePlan, live: LiveWorkload | undefined): boolean {
     const [before, now] = [live, service.workload].map((one) => imageNamesOf(one?.spec?.template.spec));
-    const pins = !this.takesLatestUploads() && jsonEquals(before, now) && pinImages(live?.spec?.template);
-    return this.annotate(service, { ...newPodAnnotations(service), ...pins });
+    return !this.takesLatestUploads() && jsonEquals(before, now);
+  }
+
+  private async withNewPods(service: ServicePlan, live: LiveWorkload | undefined): Promise<ServicePlan['workload']> {
+    const value =
+      service.workload.kind === 'Job'
+        ? this.jobPinAnnotation(service, live)
+        : (await this.pinRollout(service, live))[pinAnnotation];
+    return this.annotate(service, { ...newPodAnnotations(service), ...(value && { [pinAnnotation]: value }) });
+  }
+
+  /** The annotation for the versions of a Deployment or DaemonSet. Without one, admission takes the latest uploads. */
+  private async pinRollout(service: ServicePlan, live: LiveWorkload | undefined): Promise<Record<string, string>> {
+    const pins = this.pinsOf(service);
+    if (pins.size === 0) return this.keepsVersions(service, live) ? pinImages(live?.spec?.template) : {};
+    const { client, namespace } = this.objects;
+    return annotatePins(await completePins(client, namespace, service.workload.spec?.template.spec, pins));
+  }
+
+  /** The pins for the next run of a Job. Undefined: each pod gets the latest uploads. */
+  private jobPinAnnotation(service: ServicePlan, live: LiveWorkload | undefined): string | undefined {
+    const pins = this.pinsOf(service);
+    if (pins.size > 0) return `${formatPins(pins)} ${BUILT}`;
+    // An `up` that builds nothing for a Job deploys what was uploaded for it, unless a rollback has withdrawn that.
+    const isKept = this.keepsVersions(service, live) && (isPinned(live) || keepsDeployedImages(this.request.flags));
+    return isKept ? live?.spec?.template.metadata?.annotations?.[pinAnnotation] : undefined;
   }
 
   private existingOf({ workload }: ServicePlan): LiveWorkload | undefined {
@@ -104,6 +182,7 @@ export class Convergence {
     const [before, now] = [live.metadata?.annotations?.[imagesAnnotation], this.imagesOf(service)];
     const isForced = memberNames(service).some((name) => isRecreated(name, this.request.flags));
     if (isForced || (before && now && before !== now)) return true;
+    if (contradictsPins(live, this.pinsOf(service))) return true;
     const policy = live.spec?.template.metadata?.annotations?.[restartAnnotation];
     if (policy !== undefined && policy !== service.restart) return true;
     return !isCurrent(live, service.workload) && plannedRevision(live) !== plannedRevision(service.workload);
@@ -125,8 +204,16 @@ export class Convergence {
   }
 }
 
+/** A Job counts only if a rollback has pinned it. */
 function isPinned(workload: LiveWorkload | undefined): boolean {
-  return readPins(workload?.spec?.template).size > 0;
+  const { template } = workload?.spec ?? {};
+  const words = template?.metadata?.annotations?.[pinAnnotation]?.split(' ') ?? [];
+  return readPins(template).size > 0 && !words.includes(BUILT);
+}
+
+function hasPins(pod: DeepReadonly<PodTemplateSpec> | undefined, pins: Pins): boolean {
+  const present = readPins(pod);
+  return [...pins].every(([image, id]) => present.get(image) === id);
 }
 
 function newPodAnnotations({ workload, restart }: ServicePlan): Record<string, string> {

@@ -1,5 +1,6 @@
 import { resources } from '#api';
 import { anonymousClaimName, objectId, type ServicePlan, type Warn } from '#compose';
+import { annotatePins, type Pins, selectPins } from '#images/pins';
 import { delay, KeyedMutex } from '#machinery';
 import { isPodTerminal } from '#pods';
 import { checkImportEnded } from '../state/import-state';
@@ -36,6 +37,8 @@ export class VolumeCopier {
     private readonly objects: ProjectObjects,
     private readonly observer: Observer,
     private readonly warn: Warn,
+    /** The versions of uploaded images for the pods. */
+    private readonly pins: Pins = new Map(),
   ) {}
 
   /** Services that share volumes take turns, in the order in which they start. */
@@ -73,7 +76,8 @@ export class VolumeCopier {
 
   /** Like `run`, but calls `use` as soon as `isReached` holds for the pod. */
   async withPod<T>(service: string, pod: VolumeCopy['pod'], isReached: PodTest, use: (pod: LivePod) => T | Promise<T>) {
-    await this.objects.apply(pod, pod);
+    const annotations = { ...pod.metadata.annotations, ...annotatePins(selectPins(pod.spec, this.pins)) };
+    await this.objects.apply(pod, { ...pod, metadata: { ...pod.metadata, annotations } });
     try {
       return await use(await this.waitFor(service, pod, isReached));
     } finally {

@@ -9,12 +9,14 @@ import {
   type Target,
   throwAll,
 } from '#compose';
+import { type Pins } from '#images/pins';
 import { type DeepReadonly, jsonEquals, UserError } from '#machinery';
 import { ensureNamespace } from '../state/namespace';
 import { isClaim, isCurrent, isWorkload, type LiveObject, type ProjectObjects } from '../state/project-objects';
 import { withRevisions } from '../state/revisions';
 import { checkFreePorts } from '../state/target';
 import { checkAdmission } from './admission';
+import { type BuiltImages } from './build-images';
 import { Convergence } from './convergence';
 import { reportVisiblePasswords, saltOf, withPrivateValues } from './private-values';
 import { type UpRequest, withoutDependencies, withoutNetworkObjects } from './up-flags';
@@ -30,10 +32,12 @@ interface PlanRequest extends ProjectContext {
 /** Plans an `up`, and finds what would fail before anything that runs is changed. `up` plans again when it knows the images. */
 export class Planner {
   private checked: Manifest[] = [];
+  private pins: Pins = new Map();
 
   constructor(private readonly given: PlanRequest) {}
 
-  async plan(imageIds: ReadonlyMap<string, string>, fromImages?: Partial<Target>): Promise<Plan> {
+  async plan({ imageIds, pins }: BuiltImages, fromImages?: Partial<Target>): Promise<Plan> {
+    this.pins = pins;
     const { project, target, warn, request } = this.given;
     const { oneOff, named } = request;
     if (target.forbidsHost && project.services[oneOff ?? '']?.ports?.length)
@@ -74,7 +78,7 @@ export class Planner {
 
   private selectReplaced(services: Plan['services']): Plan['services'] {
     const { objects, existing, request } = this.given;
-    const convergence = new Convergence(objects, { services, existing, flags: request });
+    const convergence = new Convergence(objects, { services, existing, pins: this.pins, flags: request });
     return services.filter((service) => convergence.replaces(service));
   }
 

@@ -1,11 +1,12 @@
 import { resources } from '#api';
 import { digestOf, type Manifest } from '#compose';
-import { readPins, shortId, taggedName } from '#images/pins';
+import { type Pins, readPins, shortId, taggedName } from '#images/pins';
 import { errorMessage, formatTime, ignoring, parseQuantity, quantityToNumber, UserError } from '#machinery';
 import { servicesIn } from '../control/removal';
 import { type Snapshot, takeSnapshot } from '../control/snapshot';
 import { isWorkload, type ProjectObjects, serviceOf, writtenDigest } from '../state/project-objects';
 import { createRelease, deleteReleases, listReleases, type Release, type ReleaseContent } from '../state/releases';
+import { contradictsPins } from '../state/revisions';
 import { type LiveWorkload, serviceStateOf } from '../state/service-state';
 import { type Session } from '../state/session';
 import { describeLimits } from '../state/target';
@@ -62,11 +63,20 @@ export async function withRelease<T>(session: Session, recording: Recording, cha
   return result.value;
 }
 
-/** Rejects if another command has overwritten a workload, whose health then says nothing about this release. */
-export async function requireOwnWrites(objects: ProjectObjects, own: readonly Manifest[]): Promise<void> {
+/**
+ * Rejects if another command has overwritten a workload or its versions of images. Its health then says nothing about this release.
+ * @param pins default: the pins in each manifest
+ */
+export async function requireOwnWrites(
+  objects: ProjectObjects,
+  own: readonly (Manifest & LiveWorkload)[],
+  pins?: Pins,
+): Promise<void> {
   for (const workload of own) {
     const live = await objects.find(workload.kind, workload.metadata.name);
-    if (live && writtenDigest(live) !== (writtenDigest(workload) ?? digestOf(workload)))
+    if (live === undefined) continue;
+    const isOverwritten = writtenDigest(live) !== (writtenDigest(workload) ?? digestOf(workload));
+    if (isOverwritten || contradictsPins(live, pins ?? readPins(workload.spec?.template)))
       throw new UserError(`another command has changed ${serviceOf(live)} meanwhile; see nestor compose releases`);
   }
 }

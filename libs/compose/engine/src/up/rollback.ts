@@ -1,6 +1,6 @@
 import { type Deployment, type Job } from '#api';
 import { type Manifest, objectId } from '#compose';
-import { imageNamesOf, objectNameOf, readPins, shortId, uploadedImages } from '#images/pins';
+import { imageNamesOf, objectNameOf, pinAnnotation, readPins, shortId, uploadedImages } from '#images/pins';
 import { ignoring, isConditionTrue, jsonEquals, UserError } from '#machinery';
 import { hostPortsOf } from '#pods';
 import { teamNames } from '#teams';
@@ -13,7 +13,7 @@ import { recordNodePaths } from '../state/node-paths';
 import { Observer } from '../state/observer';
 import { isClaim, isWorkload, type LiveObject, serviceOf, shownName, writtenDigest } from '../state/project-objects';
 import { listReleases, readRelease, type Release, type ReleaseContent } from '../state/releases';
-import { renewPods } from '../state/revisions';
+import { pinImages, renewPods, withPinAnnotation } from '../state/revisions';
 import { type LiveWorkload } from '../state/service-state';
 import { type Session } from '../state/session';
 import { describeLimits } from '../state/target';
@@ -170,7 +170,12 @@ class RollbackPlan {
   private async start(workload: Manifest) {
     const { objects } = this.session;
     const live: LiveWorkload | undefined = findSame(this.now.owned, workload);
-    if (live && !this.changed.includes(workload)) return (await startWorkload(objects, live)) ? 'started' : 'unchanged';
+    if (live && !this.changed.includes(workload)) {
+      // The release has the versions of a Job's pods, also if the Job itself has no pins.
+      const pinned =
+        live.kind === 'Job' ? withPinAnnotation(live, pinImages((workload as Job).spec?.template)[pinAnnotation]) : live;
+      return (await startWorkload(objects, pinned)) ? 'started' : 'unchanged';
+    }
     const next: Manifest & Deployment = structuredClone(workload);
     const metadata = next.spec?.template.metadata ?? {};
     if (live && isStopped(live)) await objects.remove([live]);

@@ -26,6 +26,8 @@ export interface UpRequest extends UpOptions {
   readonly named: readonly string[];
   /** For `run`: a service that gets its image, volumes and dependencies, but whose replicas stay as they are. */
   readonly oneOff?: string;
+  /** For a restart by `watch`: new pods get the versions of uploaded images that their predecessors had. */
+  readonly keepsImages?: boolean;
 }
 
 export function isRecreated(service: string, { forceRecreate, renewAnonVolumes, named }: UpRequest): boolean {
@@ -37,9 +39,14 @@ export function memberNames({ name, guests = [] }: ServicePlan): string[] {
   return [name, ...guests.map((guest) => guest.name)];
 }
 
+/** The services, each followed by the services that share its pod. */
+export function withGuests(services: Plan['services']) {
+  return services.flatMap((service) => [service, ...(service.guests ?? [])]);
+}
+
 /** `run` must release neither the working tree nor an upload that a rollback has withdrawn. */
-export function keepsDeployedImages({ oneOff, build }: UpRequest): boolean {
-  return oneOff !== undefined && build !== true;
+export function keepsDeployedImages({ oneOff, keepsImages }: UpRequest): boolean {
+  return oneOff !== undefined || keepsImages === true;
 }
 
 /** @throws UserError if a flag names a service that is not started */

@@ -11,6 +11,7 @@ import {
   uses,
 } from '../control/removal';
 import { ServiceStarter, type StartOptions } from '../control/start-services';
+import { whileHoldingVersions } from '../state/held-versions';
 import { findNodePaths, recordNodePaths } from '../state/node-paths';
 import { Observer } from '../state/observer';
 import {
@@ -25,14 +26,14 @@ import { listReplicas, type Replica } from '../state/replica-list';
 import { imageIdsOf } from '../state/revisions';
 import { type Session } from '../state/session';
 import { describeLimits, describeTarget } from '../state/target';
-import { buildImages } from './build-images';
+import { chooseImages } from './choose-images';
 import { Convergence } from './convergence';
 import { reportKeptVolumes, VolumeCopier } from './copy-volumes';
 import { findImageVolumes, type ImageVolumes } from './image-volumes';
 import { Planner } from './planner';
 import { saltOf } from './private-values';
 import { requireOwnWrites, withRelease } from './record-release';
-import { isRecreated, keepsDeployedImages, memberNames, type UpRequest, withFlags } from './up-flags';
+import { isRecreated, memberNames, type UpRequest, withFlags, withGuests } from './up-flags';
 
 const ADDRESS_WAIT = { timeoutMs: 5000, intervalMs: 200 };
 
@@ -53,9 +54,9 @@ export function up(session: Session, project: Project, request: UpRequest): Prom
 }
 
 async function converge(session: Session, project: Project, request: UpRequest): Promise<UpSummary> {
-  const { plan, observer, removeUnused } = await startProject(session, project, request);
+  const { plan, pins, observer, removeUnused } = await startProject(session, project, request);
   const workloads = plan.services.map(({ workload }) => workload);
-  if (session.cluster.local === undefined) await requireOwnWrites(session.objects, workloads);
+  if (session.cluster.local === undefined) await requireOwnWrites(session.objects, workloads, pins);
   await removeUnused();
   await checkLoadBalancers(session, plan, observer);
   const replicas = await listReplicas(session);
@@ -84,11 +85,12 @@ export async function startProject(session: Session, given: Project, request: Up
     return oneOff === undefined ? goneObjects(scope, plan, existing, warn) : [];
   };
   const planner = new Planner({ project, target, warn, objects, existing, request, quotas: limits.quotas, findGone });
-  const draft = await planner.plan(new Map(existing.flatMap(imageIdsOf)));
-  const imageIds = await build(session, draft, existing, request);
+  const draft = await planner.plan({ imageIds: new Map(existing.flatMap(imageIdsOf)), pins: new Map() });
+  const chosen = await chooseImages(session, draft, existing, request);
+  const { pins } = chosen;
 
   const observer = new Observer(session, request.waitTimeout * 1000);
-  const copier = new VolumeCopier(objects, observer, warn);
+  const copier = new VolumeCopier(objects, observer, warn, pins);
   const images = target.isSimulated ? undefined : await cluster.local?.openImages();
   if (!target.isSimulated && images === undefined)
     warn(undefined, "on this cluster, an image's VOLUME keeps its data only if it is listed under volumes");
@@ -102,14 +104,20 @@ export async function startProject(session: Session, given: Project, request: Up
       pull: request.pull,
     }));
   if (oneOff !== undefined) for (const paths of [volumes?.claimed, volumes?.inContainer]) paths?.delete(oneOff);
-  const plan = await planner.plan(imageIds, {
+  const plan = await planner.plan(chosen, {
     imageVolumes: volumes?.claimed,
     imageHealthChecks: volumes?.healthChecks,
   });
   planner.reportVisibleValues(plan);
   const { services } = plan;
   const isForced = (name: string): boolean => isRecreated(name, request);
-  const convergence = new Convergence(objects, { services, existing, imageIds: volumes?.imageIds, flags: request });
+  const convergence = new Convergence(objects, {
+    services,
+    existing,
+    imageIds: volumes?.imageIds,
+    pins,
+    flags: request,
+  });
   if (volumes !== undefined) protectContainerData(services, volumes, convergence, request, warn);
   const unstable = convergence
     .withoutStableAddress()
@@ -135,14 +143,18 @@ export async function startProject(session: Session, given: Project, request: Up
   // Old Secrets also go now, so that failed updates do not collect them.
   await objects.delete(gone.filter(saltOf));
   for (const object of plan.objects) await objects.apply(object);
-  await copier.copyAll(withGuests(services));
   const startable = services.map((service) => ({
     ...service,
     start: service.name === oneOff ? undefined : () => convergence.apply(service),
   }));
-  await new ServiceStarter(startable, objects, observer, { warn, goal: goalOf(request) }).run();
+  const hasToWait =
+    withGuests(services).some((one) => one.volumeCopy) || services.some((one) => one.dependencies.length > 0);
+  await whileHoldingVersions(session, hasToWait ? pins : new Map(), existing, async () => {
+    await copier.copyAll(withGuests(services));
+    await new ServiceStarter(startable, objects, observer, { warn, goal: goalOf(request) }).run();
+  });
   const unused = gone.filter((object) => !isWorkload(object) && !saltOf(object));
-  return { plan, services, observer, removeUnused: () => remove(unused) };
+  return { plan, services, pins, observer, removeUnused: () => remove(unused) };
 }
 
 function goalOf({ abortOnContainerExit, wait, detach, oneOff }: UpRequest): StartOptions['goal'] {
@@ -180,34 +192,6 @@ async function checkLoadBalancers({ objects, reporter }: Session, plan: Plan, ob
     if (event) throw new UserError(`${problem}: ${reporter.escape(event.message ?? '')}; choose other ports`);
     reporter.warn(undefined, `${problem} yet, because service/${key.name} has no address`);
   }
-}
-
-function withGuests(services: Plan['services']) {
-  return services.flatMap((service) => [service, ...(service.guests ?? [])]);
-}
-
-async function build(
-  { cluster, objects, reporter }: Session,
-  plan: Plan,
-  existing: readonly LiveObject[],
-  request: UpRequest,
-): Promise<ReadonlyMap<string, string>> {
-  const all = withGuests(plan.services);
-  const running = new Map(existing.flatMap(imageIdsOf));
-  const isForced = request.build;
-  const keepsImages = cluster.local === undefined && keepsDeployedImages(request);
-  const kept = new Set(all.filter(({ name }) => keepsImages && running.has(name)).map((one) => one.build?.tags[0]));
-  const services = all.filter((one) => !kept.has(one.build?.tags[0]));
-  if (isForced === false || services.every((service) => service.build === undefined)) return running;
-  const runningIds = new Set(running.values());
-  const built = await buildImages(services, {
-    cluster,
-    namespace: objects.namespace,
-    isForced: isForced === true,
-    runningIds,
-    reporter,
-  });
-  return new Map([...running, ...built]);
 }
 
 /** Older versions gave a `VOLUME` no claim. Files of a running database cannot be copied safely, so its container must stay. */
