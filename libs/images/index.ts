@@ -9,6 +9,7 @@ export {
   type ImageCollection,
   type ImageContent,
   type ImageCredentials,
+  isOnlyUploaded,
   isUploadName,
 } from './src/image-service';
 export { adoptImages, type ImageSelection, selectImages } from './src/image-transfer';

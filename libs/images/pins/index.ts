@@ -14,7 +14,6 @@ export {
 export {
   blobsOf,
   type ImageVersion,
-  isForeignUpload,
   nameOnNode,
   objectNameOf,
   shortId,

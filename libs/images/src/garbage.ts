@@ -1,4 +1,10 @@
-import { type DiskUsage, type GarbagePolicy, type ImageCollection, isUploadName } from './image-service';
+import {
+  type DiskUsage,
+  type GarbagePolicy,
+  type ImageCollection,
+  isOnlyUploaded,
+  isUploadName,
+} from './image-service';
 import { type ImageRecord } from './catalog';
 
 type Candidate = Omit<ImageRecord, 'blobs' | 'layers' | 'sizeBytes' | 'config'>;
@@ -31,8 +37,7 @@ export async function removeGarbage(
 ): Promise<ImageCollection> {
   const result = { disk, wantedBytes: bytesToFree(disk, policy), freedBytes, images: [] as string[] };
   for (const image of collectable(images, policy.minimumAgeMs, now)) {
-    const isUpload = image.tags.length > 0 && image.tags.every(isUploadName);
-    const hasExpired = isUpload && now - image.lastUsedAt >= (policy.unusedUploadMs ?? Infinity);
+    const hasExpired = isOnlyUploaded(image) && now - image.lastUsedAt >= (policy.unusedUploadMs ?? Infinity);
     if (result.freedBytes >= result.wantedBytes && !hasExpired) continue;
     const removed = await remove(image);
     result.images.push(...removed.images);

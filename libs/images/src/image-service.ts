@@ -15,6 +15,11 @@ export interface ImageStatus {
 export const uploadNamePrefix = 'nestor.local/uploads/';
 export const isUploadName = (tag: string): boolean => tag.startsWith(uploadNamePrefix);
 
+/** Whether a node has the image only because namespaces have uploaded it. */
+export function isOnlyUploaded({ tags }: Pick<ImageStatus, 'tags'>): boolean {
+  return tags.length > 0 && tags.every(isUploadName);
+}
+
 /** The kubelet's settings for image garbage collection. */
 export interface GarbagePolicy {
   /**

@@ -8,11 +8,13 @@ import {
   type ImageContent,
   type ImageCredentials,
   type ImageStatus,
+  isOnlyUploaded,
 } from './image-service';
 import { ArchiveImporter, type ImportOptions } from './archive/archive-importer';
 import { Catalog, type ImageRecord } from './catalog';
 import { BlobStore } from './content/blob-store';
 import { toPullError, invalidImageName } from './errors';
+import { onlyIn } from './garbage';
 import { ImageAdder, type ImageProgress } from './image-adder';
 import { type ImageConfig } from './image-config';
 import { findImage, namesOf } from './image-names';
@@ -104,7 +106,7 @@ export class ImageStore {
     const either = signal === undefined ? this.closing.signal : AbortSignal.any([this.closing.signal, signal]);
     try {
       const isKnown = (await this.status(image)) !== undefined;
-      const resolved = await this.puller.resolve(reference, credentials, isKnown, either);
+      const resolved = await this.puller.resolve(reference, credentials, isKnown, () => this.listPrivateIds(), either);
       const { tag } = namesOf(reference);
       const named = namesOf({ ...reference, digest: resolved.digest });
       await this.adder.add(resolved.chain, progress, either, {
@@ -118,6 +120,17 @@ export class ImageStore {
     } catch (error) {
       throw toPullError(formatReference(reference), error);
     }
+  }
+
+  /** The configurations and layers that the store has only because namespaces have uploaded them. */
+  private async listPrivateIds(): Promise<Set<string>> {
+    const images = await this.catalog.read();
+    const isPrivate = (image: ImageRecord): boolean => isOnlyUploaded(image) && image.digests.length === 0;
+    const { layers, blobs } = onlyIn(
+      images.filter(isPrivate),
+      images.filter((image) => !isPrivate(image)),
+    );
+    return new Set([...layers, ...blobs]);
   }
 
   /** Adds the images in a `docker save` archive or OCI image layout, which may be compressed, and returns their IDs. */

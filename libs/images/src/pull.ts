@@ -6,6 +6,7 @@ import { type BlobStore } from './content/blob-store';
 import { chainIds, digestOf, parseDigest } from './content/digest';
 import { parseConfig, type ParsedConfig } from './image-config';
 import { type ChainLayer, type LayerProgress } from './layers/layer-store';
+import { diffIdOf } from './layers/unpack';
 import { type ImageLimits } from './options';
 import { formatReference, type Reference } from './reference';
 import {
@@ -55,11 +56,15 @@ export class Puller {
 
   constructor(private readonly options: PullerOptions) {}
 
-  /** @param isKnown the store has an image of this name, so that the manifests are probably there */
+  /**
+   * @param isKnown the store has an image of this name, so that the manifests are probably there
+   * @param listPrivate the image IDs and chain IDs in the store that a registry must not get by merely naming them
+   */
   async resolve(
     reference: Reference,
     credentials: ImageCredentials | undefined,
     isKnown: boolean,
+    listPrivate: () => Promise<ReadonlySet<string>>,
     signal: AbortSignal,
   ): Promise<Resolved> {
     const { blobs, limits, client } = this.options;
@@ -79,13 +84,33 @@ export class Puller {
     for (const { body, digest } of described) await blobs.write(body, digest);
     await this.blob(source, manifest.config, signal, () => undefined);
     const parsed = parseConfig(await blobs.read(manifest.config.digest));
+    const chain = this.chainOf(source, manifest, parsed);
+    await this.requireContent(source, manifest, chain, await listPrivate(), signal);
     return {
       digest: top.digest,
       id: manifest.config.digest,
       parsed,
       blobs: [...described, manifest.config, ...manifest.layers].map(({ digest }) => digest),
-      chain: this.chainOf(source, manifest, parsed),
+      chain,
     };
+  }
+
+  /** Downloads the private parts of an image although the store has them. Rejects unless the registry has their content. */
+  private async requireContent(
+    source: Source,
+    { config }: ImageManifest,
+    chain: readonly ChainLayer[],
+    privateIds: ReadonlySet<string>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { blobs, client, limits } = this.options;
+    if (privateIds.has(config.digest))
+      await this.watched(source, signal, (watched, moved) => download(client, blobs, source, config, watched, moved));
+    for (const layer of chain.filter(({ chainId }) => privateIds.has(chainId))) {
+      const { path } = await layer.archive(signal, () => undefined);
+      const found = await diffIdOf(path, limits);
+      if (found !== layer.diffId) throw new ContentError(`wrong diff id "${found}", expected "${layer.diffId}"`);
+    }
   }
 
   /** Follows indexes to the manifest for this platform. Appends each fetched manifest to `described`. */

@@ -1,13 +1,15 @@
 import { execFile, execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { type Deployment, type Pod, resources } from '#api';
+import { restartWorkloads } from '#images/build';
 import { nameOnNode, objectNameOf, pinAnnotation, readPins, uploadedImages } from '#images/pins';
 import { BlobFolder, machinePlatform, readCopiesReport, UploadsClient } from '#images/uploads';
 import { type DeepReadonly, systemClock } from '#machinery';
-import { digestOf } from '../../engine/runtime/images/made-image';
+import { FakeRegistry } from '../../engine/runtime/images/fake-registry';
+import { digestOf, imageOf } from '../../engine/runtime/images/made-image';
 import { StoreLab } from '../../engine/runtime/images/store-lab';
 import { eventually } from '../../tools/eventually';
 import { helmPath } from '../../tools/kubernetes-clients';
@@ -45,6 +47,18 @@ describeWith(['root'], 'uploaded images', () => {
       .name!;
     await lab.client.create(resources.serviceAccounts, { metadata: { namespace: name, name: 'default' } });
     return name;
+  }
+  /** Also does the work of the namespace controller, which the lab lacks. */
+  async function recreateNamespace(): Promise<void> {
+    const key = { namespace: '', name: namespace };
+    await lab.client.delete(resources.namespaces, key);
+    await lab.client.raw({ method: 'DELETE', path: `/api/v1/namespaces/${namespace}/pods?gracePeriodSeconds=0` });
+    await eventually(() => lab.client.delete(uploadedImages, imageKey()));
+    const body = { ...(await lab.client.get(resources.namespaces, key)), spec: { finalizers: [] } };
+    await lab.client.raw({ method: 'PUT', path: `/api/v1/namespaces/${namespace}/finalize`, body });
+    await lab.client.create(resources.namespaces, { metadata: { name: namespace } });
+    // Each gateway must have seen the new namespace.
+    await eventually(() => lab.client.create(resources.configMaps, { metadata: { namespace, name: 'probe' } }));
   }
   const imageKey = () => ({ namespace, name: objectNameOf(app) });
   const versions = async () => (await lab.client.get(uploadedImages, imageKey())).spec.versions.map(({ id }) => id);
@@ -136,6 +150,87 @@ describeWith(['root'], 'uploaded images', () => {
     // The same configuration, disguised as a layer.
     await lab.upload(own, [base, configOf([base, one])], { user: 'ann' });
     await expect(run(pinned)).rejects.toThrow('it is not part of an image');
+  });
+
+  it('gives a namespace nothing of an earlier one with its name, on the servers or on a node', async () => {
+    const run = await createNode();
+    const { id } = await lab.upload(namespace, [base, one]);
+    expect(await run(await createPod())).toBe('one');
+    // The servers keep the blobs of an unfinished upload for an hour.
+    const unfinished = configOf([two]);
+    for (const blob of [unfinished, two])
+      await new UploadsClient(lab.access(1), namespace).upload(digestOf(blob), Readable.from([blob]));
+    await recreateNamespace();
+
+    const pinned = await createPod({ annotations: { [pinAnnotation]: `${app}=${id}` } });
+    await expect(run(pinned)).rejects.toThrow('it is not part of an image');
+    for (const name of [id, nameOnNode(namespace, id)]) await expect(run(pinned, name)).rejects.toThrow('no registry');
+    for (const known of [id, digestOf(unfinished)]) {
+      const { missing } = await new UploadsClient(lab.access(0), namespace).commit({ id: known, names: [app] });
+      expect(missing).toEqual([known]);
+    }
+    expect((await lab.upload(namespace, [base, two])).sentLayers).toBe(2);
+    expect(await run(await createPod())).toBe('two');
+    await expect(run(pinned)).rejects.toThrow('it is not part of an image');
+  });
+
+  it('keeps the images in folders without an owner, as older versions and backups have them', async () => {
+    await lab.upload(namespace, [base, one]);
+    await eventually(() => expect(holders(one)).toHaveLength(3));
+    for (const index of [0, 1, 2]) rmSync(lab.path(index, `${namespace}.owner`), { force: true });
+    expect(await (await createNode())(await createPod())).toBe('one');
+    expect((await lab.upload(namespace, [base, two])).sentLayers).toBe(1);
+  });
+
+  it("gives a node's uploaded layers to no image that only names them", async () => {
+    const [store, registry] = [
+      await stores.open({ directory: mkdtempSync(`${stores.home}/node-`) }),
+      await FakeRegistry.start(),
+    ];
+    const openLayer = async (digest: string) => {
+      const layer = [one, two].find((candidate) => digestOf(candidate) === digest)!;
+      return { size: layer.length, content: Readable.from([layer]) };
+    };
+    const add = (owner: string, config: Buffer) =>
+      store.add(nameOnNode(owner, digestOf(config)), { config, layers: [], openLayer });
+    const pull = (image: ReturnType<typeof imageOf>, withheld: readonly Buffer[]) => {
+      registry.put('app', 'v1', image);
+      registry.twist = ({ url = '' }, response) =>
+        withheld.some((blob) => url.endsWith(digestOf(blob))) && response.writeHead(404).end().writableEnded;
+      return store.pull(`${registry.host}/app:v1`);
+    };
+    try {
+      const [uploaded, similar] = [imageOf([one, two]), imageOf([one, two], { User: '1' })];
+      await add('shop', uploaded.config);
+      await expect(add('blog', configOf([Buffer.from(`${digestOf(one)} ${digestOf(two)}`)]))).rejects.toThrow(
+        'is not the digest of a layer',
+      );
+      await expect(pull(similar, similar.layers)).rejects.toThrow('not found');
+      await expect(pull(uploaded, [uploaded.config])).rejects.toThrow('not found');
+      expect(await pull(uploaded, [])).toBe(digestOf(uploaded.config));
+    } finally {
+      await registry.stop();
+    }
+  });
+
+  it('gives an upload for one run only to the pod that pins it', async () => {
+    const run = await createNode();
+    const deployed = await lab.upload(namespace, [one], { keepsLatest: true });
+    const { id } = await lab.upload(namespace, [two], { keepsLatest: true });
+    await lab.upload(namespace, [one], { keepsLatest: true });
+    expect(await versions()).toEqual([deployed.id, id]);
+    const pinned = await createPod({ annotations: { [pinAnnotation]: `${app}=${id}` } });
+    expect([await run(await createPod()), await run(pinned)]).toEqual(['one', 'two']);
+  });
+
+  it("restarts a workload with a command's own upload, although another has followed", async () => {
+    const metadata = { namespace, name: 'app' };
+    await lab.upload(namespace, [one]);
+    await lab.client.create(resources.deployments, { metadata, spec: { selector, template } });
+    const { id } = await lab.upload(namespace, [two]);
+    await lab.upload(namespace, [three]);
+    await restartWorkloads(lab.client, [app], Date.now(), { namespace, uploaded: new Map([[app, id]]) });
+    expect(readPins((await lab.client.get(resources.deployments, metadata)).spec?.template).get(app)).toBe(id);
   });
 
   it('gives the image to a pod that is older than the upload', async () => {

@@ -1,6 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { type ImageCredentials, type ImageLogins, type ImageStatus } from '#images';
-import { isForeignUpload } from '#images/pins';
+import { type ImageCredentials, type ImageLogins, type ImageStatus, isOnlyUploaded } from '#images';
 import { type Clock, errorMessage, formatDuration, getOrCreate, goQuote } from '#machinery';
 import { type ContainerRuntime, RuntimeError } from '#runtime';
 import { type NodeConfig } from '../config';
@@ -10,7 +9,7 @@ import { type PodObject, uidOf } from '../pod-model/pod-containers';
 import { CLOCK, CONFIG, IMAGE_LOGINS, RUNTIME } from '../tokens';
 import { defaultPullPolicy, normalizeImage } from './image-name';
 import { isBuiltIn, isLocalDespite, isNeverPulled } from './local-images';
-import { type Upload, UploadedImages } from './uploaded-images';
+import { hasRun, type Upload, UploadedImages } from './uploaded-images';
 
 export interface EnsuredImage extends ImageStatus {
   /** Its name in the runtime, if that is not the name in the pod. */
@@ -84,9 +83,11 @@ export class ImageManager {
 
   forget(podUid: string): void {
     this.backOff.forget(`${podUid}_`);
+    this.uploads?.forget(podUid);
     for (const key of this.lastErrors.keys()) if (key.startsWith(`${podUid}_`)) this.lastErrors.delete(key);
   }
 
+  /** Undefined if the node lacks the image, or if the pod may not use the node's copy of an upload. */
   private async statusOf(
     { pod }: ImageRequest,
     image: string,
@@ -94,8 +95,10 @@ export class ImageManager {
   ): Promise<EnsuredImage | undefined> {
     const status = await this.runtime.imageStatus(image);
     if (status === undefined) return undefined;
-    if (upload !== undefined) return { ...status, name: upload.name };
-    return isForeignUpload(status, pod.metadata?.namespace ?? '') ? undefined : status;
+    if (upload !== undefined)
+      return hasRun(pod, status) || (await upload.isOwned()) ? { ...status, name: upload.name } : undefined;
+    // Neither an ID nor a name on the node tells which namespace has uploaded the image: that name may have been reused since.
+    return isOnlyUploaded(status) && !hasRun(pod, status) ? undefined : status;
   }
 
   /** @param local the image on the node, if it may stand in for one that no registry has */
@@ -134,7 +137,7 @@ export class ImageManager {
       this.lastErrors.set(key, `${reason}: ${message}`);
       throw new ContainerError(reason, message);
     }
-    // A registry may serve the same image as another namespace has uploaded.
+    // A registry may serve the same image as a namespace has uploaded.
     const status = await (isBuiltIn(image) ? this.statusOf(request, image, upload) : this.runtime.imageStatus(image));
     if (status === undefined)
       throw new ContainerError('ImageInspectError', `Failed to inspect image ${shown}: it is gone`);

@@ -1,7 +1,7 @@
 import { declareCustomResource } from '#api';
 import { type KubernetesObject } from '#machinery';
 import { digestOf } from '../../src/content/digest';
-import { type ImageStatus, isUploadName, uploadNamePrefix } from '../../src/image-service';
+import { uploadNamePrefix } from '../../src/image-service';
 
 export interface ImageVersion {
   /** The digest of the image's configuration. */
@@ -48,11 +48,4 @@ export function blobsOf(versions: readonly Pick<ImageVersion, 'id' | 'layers'>[]
 /** The only name of an uploaded image in a node's runtime, so that it cannot hide an image of another namespace. */
 export function nameOnNode(namespace: string, id: string): string {
   return `${uploadNamePrefix}${namespace}:${id.slice('sha256:'.length)}`;
-}
-
-/** Whether a node has the image only because other namespaces have uploaded it. */
-export function isForeignUpload({ tags }: ImageStatus, namespace: string): boolean {
-  return (
-    tags.length > 0 && tags.every((tag) => isUploadName(tag) && !tag.startsWith(`${uploadNamePrefix}${namespace}:`))
-  );
 }

@@ -98,11 +98,13 @@ export class LayerStore {
   async ensure(chain: readonly ChainLayer[], caller: Caller<LayerProgress>): Promise<void> {
     const layer = chain.at(-1);
     if (layer === undefined) return;
-    if ((await this.record(layer.chainId)) !== undefined) {
-      // The lower layers usually exist as well. Check them anyway, in case they were removed.
-      return this.ensure(chain.slice(0, -1), caller);
-    }
-    await this.tasks.run(layer.chainId, caller, (signal, progress) => this.make(chain, layer, signal, progress));
+    if ((await this.record(layer.chainId)) === undefined)
+      await this.tasks.run(layer.chainId, caller, (signal, progress) => this.make(chain, layer, signal, progress));
+    // The lower layers usually exist as well. Check them anyway, in case they were removed.
+    else await this.ensure(chain.slice(0, -1), caller);
+    // The chain ID of a lowest layer is its diff ID, so a configuration could name the upper layer of another image there.
+    const { diffId = layer.diffId } = (await this.record(layer.chainId)) ?? {};
+    if (diffId !== layer.diffId) throw new ContentError(`${layer.diffId} is not the digest of a layer`);
   }
 
   /** Removes a layer by a fast rename. `emptyTrash` frees its space, which takes longer. */

@@ -1,10 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import fs from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { ApiError, badRequest, type Clock } from '#machinery';
-import { ignoreCodes, ignoreMissing, readOptional, roomIn } from '#host';
+import { ApiError, badRequest, type Clock, KeyedMutex } from '#machinery';
+import { exists, ignoreCodes, ignoreMissing, readOptional, roomIn } from '#host';
 import { parseDigest } from '../../src/content/digest';
 import { type SizedStream } from '../../src/image-service';
+import { decompress, readBlob } from '../../src/layers/decompress';
 import { diffIdOf } from '../../src/layers/unpack';
 import { defaultLimits } from '../../src/options';
 
@@ -17,11 +18,14 @@ export interface CopiesReport {
 }
 
 const reportFile = 'report.json';
+const OWNER_SUFFIX = '.owner';
 /** How long the blobs of an unfinished upload are kept, so that it can continue. */
 const UNFINISHED_MS = 3_600_000;
 /** The limits are checked again after this many bytes, because other uploads write at the same time. */
 const CHECK_BYTES = 16 * 2 ** 20;
 const MAX_FILES = 5_000;
+/** More than two SHA-512 digests, and less than any tar archive. */
+const MAX_CHAIN_TEXT = 300;
 
 /** Undefined if nothing was ever uploaded. */
 export async function readCopiesReport(directory: string): Promise<CopiesReport | undefined> {
@@ -32,13 +36,35 @@ export async function readCopiesReport(directory: string): Promise<CopiesReport 
 /**
  * The blobs on one server, in `<namespace>/<SHA-256 of the uncompressed content>`. Namespaces share none, so knowing a digest gives no
  * access to a layer. A file's modification time is when an upload last needed it, or zero once an image has it. Several processes may
- * use the folder. Callers pass valid names of namespaces.
+ * use the folder. Callers pass valid names of namespaces. The file `<namespace>.owner` has the UID of the namespace that the blobs belong to.
  */
 export class BlobFolder {
+  private readonly assignments = new KeyedMutex();
+
   constructor(
     private readonly directory: string,
     private readonly clock: Clock,
   ) {}
+
+  /**
+   * Removes the blobs that an earlier namespace with this name may have left, unless the folder already belongs to `uid`.
+   * @param listOwn the digests of the namespace's images. They stay, because older versions and backups record no owner
+   */
+  assign(namespace: string, uid: string, listOwn: () => Promise<readonly string[]>): Promise<void> {
+    const ownerFile = join(this.directory, namespace + OWNER_SUFFIX);
+    return this.assignments.run(namespace, async () => {
+      if ((await readOptional(ownerFile)) === uid) return;
+      const own = new Set(await listOwn());
+      const folder = join(this.directory, namespace);
+      const names = await fs.readdir(folder).catch(ignoreMissing);
+      // This includes drafts, so an upload that is still being written fails.
+      for (const name of names ?? [])
+        if (!own.has(`sha256:${name.split('.')[0]}`)) await fs.rm(join(folder, name), { force: true });
+      if (names !== undefined) await syncFolder(folder).catch(ignoreMissing);
+      await fs.mkdir(this.directory, { recursive: true, mode: 0o700 });
+      await fs.writeFile(ownerFile, uid, { mode: 0o600, flush: true });
+    });
+  }
 
   /** Undefined if the blob is missing. */
   async size(namespace: string, digest: string): Promise<number | undefined> {
@@ -78,11 +104,9 @@ export class BlobFolder {
       await fs.writeFile(draft, this.whileItFits(namespace, content, limitBytes), { mode: 0o600, flush: true });
       if (!(await hasDigest(draft, digest)))
         throw badRequest(`the layer ${digest} is damaged: its content has another digest`);
+      if (await imitatesChain(draft)) throw badRequest(`the layer ${digest} is a list of digests, and not an archive`);
       await fs.rename(draft, path);
-      for (const folder of [dirname(path), this.directory]) {
-        const handle = await fs.open(folder);
-        await handle.sync().finally(() => handle.close());
-      }
+      for (const folder of [dirname(path), this.directory]) await syncFolder(folder);
     } catch (error) {
       await fs.rm(draft, { force: true });
       throw ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '') ? diskFull() : error;
@@ -92,6 +116,7 @@ export class BlobFolder {
   /** Removes what neither an image nor an unfinished upload needs. @param wanted digests by namespace */
   async removeUnwanted(wanted: ReadonlyMap<string, ReadonlySet<string>>): Promise<void> {
     for (const entry of (await fs.readdir(this.directory, { withFileTypes: true }).catch(ignoreMissing)) ?? []) {
+      if (entry.name.endsWith(OWNER_SUFFIX)) await this.removeUnusedOwnerFile(entry.name);
       if (!entry.isDirectory()) continue;
       const folder = join(this.directory, entry.name);
       for await (const { name, mtimeMs } of this.filesOf(entry.name)) {
@@ -109,6 +134,13 @@ export class BlobFolder {
     await fs.mkdir(this.directory, { recursive: true, mode: 0o700 });
     await fs.writeFile(`${path}.new`, text, { flush: true });
     await fs.rename(`${path}.new`, path);
+  }
+
+  private async removeUnusedOwnerFile(name: string): Promise<void> {
+    const path = join(this.directory, name);
+    if (await exists(path.slice(0, -OWNER_SUFFIX.length))) return;
+    const stats = await fs.stat(path).catch(ignoreMissing);
+    if (stats !== undefined && !this.isRecent(stats.mtimeMs)) await fs.rm(path, { force: true });
   }
 
   private isRecent(time: number): boolean {
@@ -154,6 +186,24 @@ export class BlobFolder {
     if (parsed?.algorithm !== 'sha256') throw badRequest(`${JSON.stringify(digest)} is not a SHA-256 digest`);
     return join(this.directory, namespace, parsed.hex);
   }
+}
+
+async function syncFolder(path: string): Promise<void> {
+  const handle = await fs.open(path);
+  await handle.sync().finally(() => handle.close());
+}
+
+/**
+ * Runtimes find a stored layer by its chain ID, which is the digest of two digests with a space between them. A blob with that text
+ * would have the chain ID of another namespace's layer as its digest.
+ */
+async function imitatesChain(path: string): Promise<boolean> {
+  let text = '';
+  for await (const chunk of decompress(readBlob(path))) {
+    text += chunk.toString('latin1');
+    if (text.length > MAX_CHAIN_TEXT) return false;
+  }
+  return /^\w+:[0-9a-f]+ \w+:[0-9a-f]+$/.test(text);
 }
 
 /** Rejects only if the file cannot be read. */

@@ -42,18 +42,28 @@ export class UploadCommitter {
     @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
-  /** Checks the namespace, and creates the CRD, which also starts the removal of abandoned blobs. */
-  async prepare(namespace: string): Promise<void> {
+  /** Checks the namespace, and resolves with its UID. Creates the CRD, which also starts the removal of abandoned blobs. */
+  async prepare(namespace: string): Promise<string> {
+    const uid = await this.readUid(namespace);
+    if (findUploadedImages(this.table) === undefined) await this.createDefinition();
+    await this.copies.assign(namespace, uid);
+    return uid;
+  }
+
+  private async readUid(namespace: string): Promise<string> {
     const { metadata } = await this.client.get(resources.namespaces, { namespace: '', name: namespace });
     if (metadata?.deletionTimestamp !== undefined) throw badRequest(`the namespace ${namespace} is being deleted`);
-    if (findUploadedImages(this.table) !== undefined) return;
+    return metadata?.uid ?? '';
+  }
+
+  private async createDefinition(): Promise<void> {
     await ignoring(this.client.create(resources.customResourceDefinitions, uploadedImageDefinition), 'AlreadyExists');
     if (!(await pollUntil(this.clock, { timeoutMs: 10_000, intervalMs: 50 }, () => findUploadedImages(this.table))))
       throw serviceUnavailable(`the CRD ${uploadedImageDefinition.metadata?.name} is not established`);
   }
 
-  /** May be repeated, also on another server. */
-  async commit(namespace: string, user: string, request: UploadRequest): Promise<UploadResponse> {
+  /** May be repeated, also on another server. @param uid the result of `prepare` */
+  async commit(namespace: string, uid: string, user: string, request: UploadRequest): Promise<UploadResponse> {
     const { id, names = [], keepsLatest = false } = request;
     const platforms = this.nodePlatforms();
     const cluster = { platforms, isMultiPlatform: true };
@@ -76,6 +86,9 @@ export class UploadCommitter {
     if (missing.length > 0) return respond(missing);
     if (!(await this.copies.copyToAnotherServer(namespace, blobs)))
       warnings.push('the cluster has one server, so only backups have another copy of the image');
+    // The request was authorized for the namespace that had this name at its start.
+    if ((await this.readUid(namespace)) !== uid)
+      throw badRequest(`the namespace ${namespace} was deleted during the upload`);
     const version = { id, layers, bytes, uploadedAt: formatTime(this.clock.now()), uploadedBy: user };
     for (const name of names)
       await this.record(namespace, name, { ...version, platforms: built.map(formatPlatform) }, keepsLatest);

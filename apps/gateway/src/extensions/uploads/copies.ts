@@ -1,11 +1,13 @@
 import { setMaxListeners } from 'node:events';
 import { type BeforeApplicationShutdown, Inject, Injectable } from '@nestjs/common';
+import { type ObjectClient } from '#client';
+import { blobsOf, uploadedImages } from '#images/pins';
 import { BlobFolder, UploadsClient } from '#images/uploads';
-import { ApiError, type Clock, errorMessage, getOrCreate, hasReason, serviceUnavailable } from '#machinery';
+import { ApiError, type Clock, errorMessage, getOrCreate, hasReason, ignoring, serviceUnavailable } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type GatewayConfig } from '../../config';
 import { readServerUrls } from '../../core/server-urls';
-import { CLOCK, CONFIG, LOGGER } from '../../core/tokens';
+import { CLIENT, CLOCK, CONFIG, LOGGER } from '../../core/tokens';
 
 export type UploadsConfig = Required<Pick<GatewayConfig, 'uploads' | 'agents'>>;
 
@@ -24,6 +26,7 @@ export class UploadCopies implements BeforeApplicationShutdown {
 
   constructor(
     @Inject(CONFIG) private readonly config: UploadsConfig,
+    @Inject(CLIENT) private readonly client: ObjectClient,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {
@@ -34,6 +37,14 @@ export class UploadCopies implements BeforeApplicationShutdown {
   async beforeApplicationShutdown(): Promise<void> {
     this.stopping.abort();
     await Promise.allSettled(this.fetches.values());
+  }
+
+  /** Removes the blobs of an earlier namespace with this name. Every request for a namespace's blobs must begin with it. */
+  assign(namespace: string, uid: string): Promise<void> {
+    return this.folder.assign(namespace, uid, async () => {
+      const { items = [] } = (await ignoring(this.client.list(uploadedImages, { namespace }), 'NotFound')) ?? {};
+      return blobsOf(items.flatMap(({ spec }) => spec.versions));
+    });
   }
 
   /** Removes this server's copy if it is damaged. */

@@ -65,8 +65,8 @@ export class UploadsHandler {
       throw tooManyRequests('too many uploads at the same time', 5);
     this.uploads.set(request, namespace);
     try {
-      await this.committer.prepare(namespace);
-      if (digest === '') return await this.commit(request, namespace);
+      const uid = await this.committer.prepare(namespace);
+      if (digest === '') return await this.commit(request, namespace, uid);
       if (request.wire === undefined) throw badRequest('layers are uploaded over HTTPS');
       await this.copies.folder.write(
         namespace,
@@ -80,12 +80,12 @@ export class UploadsHandler {
     }
   }
 
-  private async commit(request: ApiRequest, namespace: string): Promise<ApiResult> {
+  private async commit(request: ApiRequest, namespace: string, uid: string): Promise<ApiResult> {
     const { multiPlatformId, id = multiPlatformId, names = [], keepsLatest = false } = await readObject(request);
     if (!isStringList(names) || (id !== undefined && (typeof id !== 'string' || names.length === 0)))
       throw badRequest('an upload needs an id and names');
     if (typeof keepsLatest !== 'boolean') throw badRequest('keepsLatest must be true or false');
-    return jsonResult(200, await this.committer.commit(namespace, request.user.name, { id, names, keepsLatest }));
+    return jsonResult(200, await this.committer.commit(namespace, uid, request.user.name, { id, names, keepsLatest }));
   }
 
   /** Leaves the connection open if the reader stops early, so that the client gets the reason. */
@@ -111,6 +111,7 @@ export class UploadsHandler {
         digest,
         `it is not part of an image that was uploaded to the namespace ${namespace} and that a pod on ${node} uses`,
       );
+    await this.assignFolder(namespace);
     if (query.get('verify') !== 'false') await this.copies.verify(namespace, digest);
     if (query.get('local') !== 'true') await this.copies.fetch(namespace, digest);
     if ((await this.copies.folder.size(namespace, digest)) === undefined) throw notFound(blobs, digest);
@@ -134,11 +135,18 @@ export class UploadsHandler {
   private async copy(request: ApiRequest, namespace: string): Promise<ApiResult> {
     const { digests } = await readObject(request);
     if (!isStringList(digests)) throw badRequest('digests must be a list of strings');
+    await this.assignFolder(namespace);
     for (const digest of digests) {
       await this.copies.fetch(namespace, digest);
       await this.copies.folder.hold(namespace, digest);
     }
     return jsonResult(200, {});
+  }
+
+  /** Without a namespace of this name, nobody could inherit the blobs. */
+  private async assignFolder(namespace: string): Promise<void> {
+    const found = await ignoring(this.client.get(resources.namespaces, { namespace: '', name: namespace }), 'NotFound');
+    if (found !== undefined) await this.copies.assign(namespace, found.metadata?.uid ?? '');
   }
 
   private async handOver(): Promise<ApiResult> {
