@@ -173,7 +173,9 @@ class RollbackPlan {
     if (live && !this.changed.includes(workload)) {
       // The release has the versions of a Job's pods, also if the Job itself has no pins.
       const pinned =
-        live.kind === 'Job' ? withPinAnnotation(live, pinImages((workload as Job).spec?.template)[pinAnnotation]) : live;
+        live.kind === 'Job'
+          ? withPinAnnotation(live, pinImages((workload as Job).spec?.template)[pinAnnotation])
+          : live;
       return (await startWorkload(objects, pinned)) ? 'started' : 'unchanged';
     }
     const next: Manifest & Deployment = structuredClone(workload);
