@@ -1,4 +1,11 @@
-/** The labels and domains of teams. See README.md. */
+/** The labels and domains of teams, and the incarnations of namespaces. See README.md. */
+export {
+  belongsTo,
+  continueIncarnation,
+  type Incarnation,
+  incarnationOf,
+  restoredFromAnnotation,
+} from './src/incarnation';
 export {
   dashboardDomainNames,
   dashboardDomainOf,
