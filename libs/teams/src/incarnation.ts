@@ -68,7 +68,7 @@ function readEarlierLifetimes(annotation: string | undefined, ownUid: string): L
     return [];
   }
   if (!isObject(mark) || mark.uid !== ownUid || !Array.isArray(mark.earlier)) return [];
-  return mark.earlier.filter(isLifetime).slice(0, MAX_EARLIER_LIFETIMES);
+  return (mark.earlier as unknown[]).filter(isLifetime).slice(0, MAX_EARLIER_LIFETIMES);
 }
 
 function isLifetime(value: unknown): value is Lifetime {
