@@ -6,6 +6,7 @@ export {
   incarnationOf,
   restoredFromAnnotation,
 } from './src/incarnation';
+export { isKeptFor, namespaceUidAnnotation, reviewInIncarnation } from './src/past-access';
 export {
   dashboardDomainNames,
   dashboardDomainOf,
@@ -14,4 +15,5 @@ export {
   TeamDomains,
   teamNames,
   teamOf,
+  userNames,
 } from './src/teams';

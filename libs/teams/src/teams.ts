@@ -16,6 +16,16 @@ export const teamNames = {
   object: 'nestor-team',
 } as const;
 
+/** A user of `nestor user add` is a ServiceAccount with role bindings. */
+export const userNames = {
+  /** Of the ServiceAccounts. It is not the user's own namespace, whose editors may act as each of its ServiceAccounts. */
+  namespace: 'nestor-users',
+  /** Marks the objects of a user with the user's name. Others are never changed. */
+  label: 'nestor.dev/user',
+  /** On a user's bindings: the UID of the ServiceAccount. */
+  uidAnnotation: 'nestor.dev/user-uid',
+} as const;
+
 /** The annotation reserves one host for this namespace, even within a team's domain. A route of others there would get session cookies. */
 export const dashboardDomainNames = { namespace: 'kube-system', annotation: 'nestor.dev/dashboard-domain' } as const;
 
