@@ -17,7 +17,7 @@ export const component = electedComponent({
       user: users.logs,
       rules: [
         rule('get', 'core', 'nodes/log'),
-        rule('get', 'core', 'pods'),
+        rule('get', 'core', 'namespaces pods'),
         rule('create', 'authorization.k8s.io', 'subjectaccessreviews'),
         rule('create', 'apiregistration.k8s.io', 'apiservices'),
         rule('delete get update', 'apiregistration.k8s.io', 'apiservices', 'v1alpha1.logs.nestor.dev'),

@@ -69,6 +69,61 @@ describeWith(['postgres'], 'the storage of logs', () => {
     expect(await texts()).toEqual(['one', 'two', 'three']);
   });
 
+  describe('of a name that several namespaces have had', () => {
+    const at = (second: number): number => start + second * 1000;
+    const blog = [{ uid: 'blog', from: at(10), until: Infinity }];
+    const restoredShop = [
+      { uid: 'restored', from: at(20), until: Infinity },
+      { uid: 'shop', from: at(0), until: at(2) },
+    ];
+    const line = (text: string, second: number, namespaceUid?: string): ReceivedBatch => ({
+      ...batch(text, 0, [text], second),
+      namespaceUid,
+    });
+    // Lines without a UID are as earlier versions have stored them. The clock of shop-late's node is wrong.
+    beforeEach(() =>
+      writer.write([
+        line('shop-old', 1),
+        line('shop-late', 11, 'shop'),
+        line('blog-old', 12),
+        line('blog-new', 13, 'blog'),
+      ]),
+    );
+
+    it.each([
+      ['an administrator', undefined, ['shop-old', 'shop-late', 'blog-old', 'blog-new']],
+      ['the later team', blog, ['blog-old', 'blog-new']],
+      ['the earlier team after a restore', restoredShop, ['shop-old', 'shop-late']],
+      ['a user of a namespace that is gone', [], []],
+    ])('shows and counts for %s', async (_, incarnation, expected) => {
+      const selected = await new Sources(database.source).select({ namespace: 'default' }, incarnation);
+      expect(await texts('', selected)).toEqual(expected);
+      for (const query of ['', 'shop OR blog']) {
+        const search = { ...selected, query: parseQuery(query), until: at(100) * 1000, below: 100, buckets: 1 };
+        expect((await countLines(blocks, search, clock)).counts[0]?.unknown ?? 0).toBe(expected.length);
+      }
+    });
+
+    it('gives a container of an earlier version its UID with its next batch', async () => {
+      await writer.write([{ ...batch('blog-old', 0, []), namespaceUid: 'shop' }]);
+      const selected = await new Sources(database.source).select({ namespace: 'default' }, blog);
+      expect(await texts('', selected)).toEqual(['blog-new']);
+    });
+
+    it("follows only a member's lines, and ends when the namespace is replaced", async () => {
+      let exists = true;
+      const membership = { incarnation: blog, isCurrent: async () => exists };
+      const context = { blocks, sources: new Sources(database.source), clock, membership };
+      const selection = { query: parseQuery(''), sources: { namespace: 'default' } };
+      const following = followLines(context, selection, 1, AbortSignal.timeout(20_000));
+      const { entries } = (await following.next()).value as FollowedLines;
+      expect(entries.map(({ message }) => message)).toEqual(['blog-old', 'blog-new']);
+      exists = false;
+      await writer.write([line('next-team', 30)]);
+      expect(await following.next()).toEqual({ done: true, value: undefined });
+    });
+  });
+
   it('returns hostile text as it was written', async () => {
     const hostile = [
       '<script>alert(1)</script>',

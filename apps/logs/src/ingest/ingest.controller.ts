@@ -74,9 +74,10 @@ export class IngestController implements OnApplicationBootstrap, OnApplicationSh
     const node = unbase32(context.getArgs()[0].split('.').at(-1) ?? '').replace(nodePrefix, '');
     if (!Array.isArray(batches)) throw new Error('the request has no batches');
     const received = await Promise.all(
-      batches.map(async (one: unknown) => {
+      batches.map(async (one: unknown): Promise<ReceivedBatch | undefined> => {
         const batch = await receiveBatch(node, one);
-        return batch !== undefined && (await this.pods.allows(node, batch.source)) ? batch : undefined;
+        const accepted = batch && (await this.pods.accept(node, batch.source));
+        return accepted && { ...batch, ...accepted };
       }),
     );
     const valid = received.filter((batch): batch is ReceivedBatch => batch !== undefined);
@@ -106,8 +107,17 @@ async function receiveBatch(node: string, value: unknown): Promise<ReceivedBatch
 }
 
 function isSource(value: unknown): value is LogSource {
-  const { id, namespace, pod, podUid, container, workload, labels } = (value ?? {}) as Partial<LogSource>;
-  const names = [id, namespace, pod, podUid, container, workload?.kind, workload?.name];
+  const {
+    id,
+    namespace,
+    pod,
+    podUid,
+    podCreatedAt = '',
+    container,
+    workload,
+    labels,
+  } = (value ?? {}) as Partial<LogSource>;
+  const names = [id, namespace, pod, podUid, podCreatedAt, container, workload?.kind, workload?.name];
   return (
     names.every(isName) && typeof labels === 'object' && Object.values(labels).every((one) => typeof one === 'string')
   );

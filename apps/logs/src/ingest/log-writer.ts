@@ -9,6 +9,8 @@ import { insertBlocks } from '../storage/insert-blocks';
 export interface ReceivedBatch {
   readonly node: string;
   readonly source: LogSource;
+  /** Of the pod's Namespace, if it is known. */
+  readonly namespaceUid?: string;
   readonly from: number;
   /** In CRI's format. */
   readonly entries: Buffer;
@@ -18,6 +20,7 @@ interface SourceRow {
   readonly id: number;
   readonly node: string;
   readonly container_id: string;
+  readonly namespace_uid: string | null;
   position: number;
 }
 
@@ -86,13 +89,17 @@ export class LogWriter {
     const nodes = [...wanted.values()].map(({ node }) => node);
     const ids = [...wanted.values()].map(({ source }) => source.id);
     const rows: SourceRow[] = await manager.query(
-      `SELECT id, node, container_id, position FROM source
+      `SELECT id, node, container_id, namespace_uid, position FROM source
        WHERE (node, container_id) IN (SELECT * FROM unnest($1::text[], $2::text[])) ORDER BY id FOR UPDATE`,
       [nodes, ids],
     );
     const found = new Map(rows.map((row) => [keyOf(row.node, row.container_id), row]));
-    for (const [key, { node, source, from }] of wanted) {
-      if (!found.has(key)) found.set(key, await create(manager, node, source, from));
+    for (const [key, batch] of wanted) {
+      const row = found.get(key);
+      if (row === undefined) found.set(key, await create(manager, batch));
+      // An earlier version has stored the first lines of this container.
+      else if (row.namespace_uid === null && batch.namespaceUid !== undefined)
+        await manager.query('UPDATE source SET namespace_uid = $2 WHERE id = $1', [row.id, batch.namespaceUid]);
     }
     for (const row of found.values()) row.position = Number(row.position);
     return found;
@@ -103,14 +110,26 @@ function keyOf(node: string, containerId: string): string {
   return `${node} ${containerId}`;
 }
 
-async function create(manager: EntityManager, node: string, source: LogSource, position: number): Promise<SourceRow> {
+async function create(manager: EntityManager, { node, source, namespaceUid, from }: ReceivedBatch): Promise<SourceRow> {
   const { id, namespace, pod, podUid, container, workload, labels } = source;
   const [row]: SourceRow[] = await manager.query(
     `INSERT INTO source
-       (node, container_id, namespace, pod, pod_uid, container, workload_kind, workload_name, labels, position)
-     VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10) ON CONFLICT DO NOTHING
-     RETURNING id, node, container_id, position`,
-    [node, id, namespace, pod, podUid, container, workload.kind, workload.name, storableJson(labels), position],
+       (node, container_id, namespace, pod, pod_uid, container, workload_kind, workload_name, labels, position, namespace_uid)
+     VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11) ON CONFLICT DO NOTHING
+     RETURNING id, node, container_id, namespace_uid, position`,
+    [
+      node,
+      id,
+      namespace,
+      pod,
+      podUid,
+      container,
+      workload.kind,
+      workload.name,
+      storableJson(labels),
+      from,
+      namespaceUid ?? null,
+    ],
   );
   if (row === undefined) throw new Collision();
   return row;

@@ -4,14 +4,14 @@ import { Readable } from 'node:stream';
 import { InjectClock, InjectConfig } from '#controller';
 import { type Clock } from '#machinery';
 import { type LogsConfig } from '../config';
-import { BlockReader } from '../storage/block-reader';
+import { BlockReader, type StoredLine } from '../storage/block-reader';
 import { apiVersion, formatMicroseconds, toEntries } from './entry';
 import { type FollowedLines, followLines } from './follower';
 import { countLines } from './histogram';
-import { LogAccess } from './log-access';
+import { LogAccess, type Membership } from './log-access';
 import { countOf, flagOf, type Parameters, readToken, selectionOf, textOf, writeToken } from './parameters';
 import { findLines } from './search';
-import { Sources } from './sources';
+import { type SelectedSources, Sources } from './sources';
 
 const defaultLimit = 500;
 const maximumLimit = 10_000;
@@ -40,10 +40,10 @@ export class EntriesController {
     @Query() parameters: Parameters,
     @Param('namespace') namespace?: string,
   ): Promise<void> {
-    await this.access.check(raw, namespace);
+    const membership = await this.access.check(raw, namespace);
     const isFollowing = flagOf(parameters, 'follow') || flagOf(parameters, 'watch');
-    if (isFollowing) return this.follow(reply, parameters, namespace);
-    void reply.send(await this.list(parameters, namespace));
+    if (isFollowing) return this.follow(reply, parameters, namespace, membership);
+    void reply.send(await this.list(parameters, namespace, membership));
   }
 
   @Get(['histogram', 'namespaces/:namespace/histogram'])
@@ -52,13 +52,13 @@ export class EntriesController {
     @Query() parameters: Parameters,
     @Param('namespace') namespace?: string,
   ): Promise<object> {
-    await this.access.check(raw, namespace);
+    const membership = await this.access.check(raw, namespace);
     const { clock } = this;
     const now = clock.now();
     const { query, sources, since, until = now * 1000 } = selectionOf(parameters, namespace, now);
     const search = {
       query,
-      sources: await this.sources.select(sources),
+      ...(await this.sources.select(sources, membership?.incarnation)),
       since,
       until,
       below: await this.blocks.nextNumber(),
@@ -69,16 +69,20 @@ export class EntriesController {
     return { kind: 'LogHistogram', apiVersion, intervalSeconds: interval / 1e6, isEstimated, buckets };
   }
 
-  private async list(parameters: Parameters, namespace: string | undefined): Promise<object> {
+  private async list(
+    parameters: Parameters,
+    namespace: string | undefined,
+    membership: Membership | undefined,
+  ): Promise<object> {
     const { clock } = this;
     const { query, sources, since, until } = selectionOf(parameters, namespace, clock.now());
     const token = textOf(parameters, 'continue');
     const after = token === undefined ? undefined : readToken(token);
     const below = after?.below ?? (await this.blocks.nextNumber());
-    const selected = await this.sources.select(sources);
+    const selected = await this.sources.select(sources, membership?.incarnation);
     const search = {
       query,
-      sources: selected,
+      ...selected,
       since,
       until,
       below,
@@ -93,21 +97,32 @@ export class EntriesController {
     };
     const items = await toEntries(lines, this.sources);
     // Lets a client tell a misspelled name from a query without matching lines.
-    return { kind: 'LogEntryList', apiVersion, metadata, items, selectedContainers: selected?.length };
+    return { kind: 'LogEntryList', apiVersion, metadata, items, selectedContainers: countContainers(selected, lines) };
   }
 
   /** Sends lines that are stored from now on, or after `resourceVersion`, as events of a watch. */
-  private async follow(reply: FastifyReply, parameters: Parameters, namespace: string | undefined): Promise<void> {
+  private async follow(
+    reply: FastifyReply,
+    parameters: Parameters,
+    namespace: string | undefined,
+    membership: Membership | undefined,
+  ): Promise<void> {
     const { clock } = this;
     const selection = selectionOf(parameters, namespace, clock.now());
     const now = await this.blocks.nextNumber();
     const from = countOf(parameters, 'resourceVersion', now, now);
     const closed = new AbortController();
     reply.raw.once('close', () => closed.abort(new Error('the client has disconnected')));
-    const context = { blocks: this.blocks, sources: this.sources, clock };
+    const context = { blocks: this.blocks, sources: this.sources, clock, membership };
     const events = followLines(context, selection, from, closed.signal);
     void reply.type('application/json').send(Readable.from(toWatchEvents(events), { objectMode: false }));
   }
+}
+
+/** A container that may be another incarnation's counts only if a line of it was found. Otherwise the count would reveal its name. */
+function countContainers({ sources, uncertain }: SelectedSources, found: readonly StoredLine[]): number | undefined {
+  const shown = new Set(found.map(({ source }) => source));
+  return sources?.filter((id) => uncertain?.sources.has(id) !== true || shown.has(id)).length;
 }
 
 async function* toWatchEvents(lists: AsyncIterable<FollowedLines>): AsyncGenerator<string> {

@@ -4,8 +4,9 @@ import { type Level } from '../lines/level';
 import { decodeHead } from '../storage/block';
 import { type BlockReader, type Candidate, linesOf, type StoredBlock } from '../storage/block-reader';
 import { type Search } from './search';
+import { selectsLine } from './sources';
 
-export interface HistogramSearch extends Pick<Search, 'query' | 'sources' | 'since' | 'below'> {
+export interface HistogramSearch extends Pick<Search, 'query' | 'sources' | 'uncertain' | 'since' | 'below'> {
   readonly until: number;
   readonly buckets: number;
 }
@@ -57,22 +58,23 @@ export async function countLines(blocks: BlockReader, search: HistogramSearch, c
 }
 
 function counter(
-  { query, sources }: HistogramSearch,
+  { query, sources, uncertain }: HistogramSearch,
   add: (time: number, level: Level) => void,
 ): (block: StoredBlock) => Promise<void> {
-  const isWanted = sources === undefined ? undefined : new Set(sources);
+  const isSelected = selectsLine({ sources, uncertain });
   const hasQuery = query.some((terms) => terms.length > 0);
   const matches = lineFilter(query);
   return async (block) => {
     if (hasQuery) {
       for (const line of await linesOf(block)) {
-        if (isWanted?.has(line.source) !== false && matches(line)) add(line.time, line.level);
+        if (isSelected(line.source, line.time) && matches(line)) add(line.time, line.level);
       }
       return;
     }
     const head = await decodeHead(block);
     for (let line = 0; line < head.count; line++) {
-      if (isWanted?.has(head.source(line)) !== false) add(head.time(line), head.level(line));
+      const time = head.time(line);
+      if (isSelected(head.source(line), time)) add(time, head.level(line));
     }
   };
 }

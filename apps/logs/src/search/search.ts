@@ -8,11 +8,12 @@ import {
   type StoredBlock,
   type StoredLine,
 } from '../storage/block-reader';
+import { type SelectedSources, selectsLine } from './sources';
 
 /** The order of lines is by time, then by number. */
 export type Place = Pick<StoredLine, 'time' | 'number'>;
 
-export interface Search extends Pick<BlockSelection, 'sources' | 'since' | 'until'> {
+export interface Search extends SelectedSources, Pick<BlockSelection, 'since' | 'until'> {
   readonly query: Query;
   /** Only lines with lower numbers, so that lines that are stored meanwhile do not appear. */
   readonly below: number;
@@ -94,10 +95,10 @@ function fittingLines(lines: readonly StoredLine[], limit: number): number {
 }
 
 function matcher(
-  { query, sources, since = -Infinity, until = Infinity, below, after }: Search,
+  { query, sources, uncertain, since = -Infinity, until = Infinity, below, after }: Search,
   compare: (a: Place, b: Place) => number,
 ): (block: StoredBlock) => Promise<StoredLine[]> {
-  const isWanted = sources === undefined ? undefined : new Set(sources);
+  const isSelected = selectsLine({ sources, uncertain });
   const matches = lineFilter(query);
   return async (block) => {
     const lines = await linesOf(block);
@@ -106,7 +107,7 @@ function matcher(
         line.time >= since &&
         line.time <= until &&
         line.number < below &&
-        isWanted?.has(line.source) !== false &&
+        isSelected(line.source, line.time) &&
         (after === undefined || compare(line, after) > 0) &&
         matches(line),
     );

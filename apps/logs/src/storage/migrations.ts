@@ -79,4 +79,19 @@ class AddLastLine1767000000002 implements MigrationInterface {
   }
 }
 
-export const migrations = [CreateLogs1767000000000, CreateForwarding1767000000001, AddLastLine1767000000002];
+class AddNamespaceUid1767000000003 implements MigrationInterface {
+  async up(runner: QueryRunner): Promise<void> {
+    await runner.query('ALTER TABLE source ADD namespace_uid text');
+  }
+
+  async down(runner: QueryRunner): Promise<void> {
+    await runner.query('ALTER TABLE source DROP namespace_uid');
+  }
+}
+
+export const migrations = [
+  CreateLogs1767000000000,
+  CreateForwarding1767000000001,
+  AddLastLine1767000000002,
+  AddNamespaceUid1767000000003,
+];

@@ -7,6 +7,8 @@ export interface LogSource {
   readonly namespace: string;
   readonly pod: string;
   readonly podUid: string;
+  /** The pod's `creationTimestamp`. Absent if the agent no longer knows the pod, or has an earlier version. */
+  readonly podCreatedAt?: string;
   readonly container: string;
   /** The workload that manages the pod, for example the Deployment `web`; the pod itself if there is none. */
   readonly workload: { readonly kind: string; readonly name: string };

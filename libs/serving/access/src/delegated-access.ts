@@ -71,10 +71,13 @@ export class DelegatedAccess {
     return user;
   }
 
-  /** Rejects with an ApiError if the API is unavailable. */
-  isAllowed({ username, uid, groups, extra }: User, action: Action): Promise<boolean> {
+  /**
+   * Rejects with an ApiError if the API is unavailable.
+   * @param cacheScope a cached verdict is used only for calls with the same value, such as the UID of the action's namespace
+   */
+  isAllowed({ username, uid, groups, extra }: User, action: Action, cacheScope?: string): Promise<boolean> {
     const spec = { ...action, user: username, uid, groups, extra };
-    return this.verdicts.get(spec, async () => {
+    return this.verdicts.get({ spec, cacheScope }, async () => {
       const { status } = await this.options.client.create(resources.subjectAccessReviews, { spec });
       return status?.allowed === true;
     });

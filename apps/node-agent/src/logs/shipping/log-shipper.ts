@@ -341,6 +341,7 @@ function sourceOf({ id, name, pod }: ContainerStatus, object: PodObject | undefi
     namespace: pod.namespace,
     pod: pod.name,
     podUid: pod.uid,
+    podCreatedAt: object?.metadata?.creationTimestamp,
     container: name,
     workload: { kind, name: workload },
     labels: { ...object?.metadata?.labels },
