@@ -17,6 +17,7 @@ export const component = electedComponent({
       user: users.controller('dashboard'),
       rules: [
         rule(read, 'core', 'events'),
+        rule('get', 'core', 'namespaces'),
         rule(read, 'metrics.k8s.io', 'nodes pods'),
         rule('list', 'servers.nestor.dev', 'volumes'),
         rule('get', 'core', 'nodes/metrics'),

@@ -55,6 +55,26 @@ describeWith(['postgres'], "the dashboard's history", () => {
     expect(await database.source.query(levels)).toEqual([]);
   });
 
+  it('does not average the usage of two namespaces with the same name', async () => {
+    for (const [minute, cpu, uid] of [
+      [1, 1, 'shop'],
+      [5, 4, 'blog'],
+      [6, 6, 'blog'],
+    ] as const) {
+      const values = [new Date(Date.UTC(2026, 0, 20, 11, 50 + minute)), cpu, uid];
+      await database.source.query(
+        `INSERT INTO usage VALUES (60, 'Pod', 'staging', 'web', $1, $2, 0, 0, 0, 0, $3)`,
+        values,
+      );
+    }
+    await enforceAt(now);
+    const averages = await database.source.query<unknown>(
+      'SELECT cpu, namespace_uid FROM usage WHERE resolution = 600',
+    );
+    expect(averages).toEqual([{ cpu: 5, namespace_uid: 'blog' }]);
+    await database.source.query('DELETE FROM usage');
+  });
+
   it('forgets events after 30 days', async () => {
     for (const [id, age] of [
       ['old', 31 * day],

@@ -10,7 +10,8 @@ import { insertRows } from './insert-rows';
 import { RepeatedTask } from './repeated-task';
 
 /** A change as the gateway sends it. */
-type PendingChange = Omit<ChangeRow, 'isTruncated'> & Partial<Pick<ChangeRow, 'isTruncated'>>;
+type PendingChange = Omit<ChangeRow, 'isTruncated'> &
+  Partial<Pick<ChangeRow, 'isTruncated'>> & { readonly namespaceUid?: string };
 
 const PAUSE_MS = 1_000;
 const RENEW_MS = 60_000;
@@ -19,10 +20,11 @@ const KEEP_SECONDS = 24 * 3600;
 
 const insert = `
   INSERT INTO changes (id, time, user_name, manager, verb, api_group, resource, subresource, kind, namespace, name,
-    resource_version, changes, is_truncated)
+    resource_version, changes, is_truncated, namespace_uid)
   SELECT * FROM jsonb_to_recordset($1::jsonb) AS row (
     id text, time timestamptz, user_name text, manager text, verb text, api_group text, resource text,
-    subresource text, kind text, namespace text, name text, resource_version bigint, changes jsonb, is_truncated boolean)
+    subresource text, kind text, namespace text, name text, resource_version bigint, changes jsonb, is_truncated boolean,
+    namespace_uid text)
   ON CONFLICT DO NOTHING`;
 
 /** Stores who changed what. Gateways keep each change until it is acknowledged, which happens after it was committed here. */
@@ -83,5 +85,6 @@ function rowOf(change: PendingChange): object {
     name: identifier(change.name),
     resource_version: resourceVersion,
     is_truncated: isTruncated,
+    namespace_uid: change.namespaceUid,
   };
 }

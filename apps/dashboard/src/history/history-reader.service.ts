@@ -1,5 +1,6 @@
 import { Injectable } from '@nestjs/common';
 import { type GroupResource } from '#machinery';
+import { type Incarnation } from '#teams';
 import { DatabaseService } from '../database/database.service';
 import { type HistoryQuery } from './history-query';
 import { usageLevels } from './history-retention.service';
@@ -72,6 +73,36 @@ export interface Page<T> {
   readonly isLast: boolean;
 }
 
+/** The resources whose changes a user may see. */
+export interface VisibleChanges {
+  /** In all incarnations of the query's namespace. */
+  readonly everywhere: readonly GroupResource[];
+  /** Only in `incarnation`. */
+  readonly inNamespace: readonly GroupResource[];
+  readonly incarnation: Incarnation;
+}
+
+/**
+ * How `belongsTo` of `#teams` is decided for a row without a `namespace_uid`: a condition on the row and on a `lifetime` of the incarnation.
+ * The end of a lifetime is null while it lasts.
+ */
+const isWithinLifetime = {
+  events: 'first_time >= lifetime.since AND (first_time <= lifetime.until) IS NOT FALSE',
+  changes: 'time >= lifetime.since AND (time <= lifetime.until) IS NOT FALSE',
+  usage: 'time >= lifetime.since AND (time + make_interval(secs => resolution) <= lifetime.until) IS NOT FALSE',
+} as const;
+
+/** A condition for `Conditions.add` that selects the rows of an incarnation. */
+function inIncarnation(table: keyof typeof isWithinLifetime, incarnation: Incarnation): [string, ...unknown[]] {
+  return [
+    `(namespace_uid = ANY(?) OR namespace_uid IS NULL AND EXISTS (
+      SELECT FROM unnest(?::timestamptz[], ?::timestamptz[]) AS lifetime (since, until) WHERE ${isWithinLifetime[table]}))`,
+    incarnation.map(({ uid }) => uid),
+    incarnation.map(({ from }) => new Date(from)),
+    incarnation.map(({ until }) => (until === Infinity ? null : new Date(until))),
+  ];
+}
+
 /** Conditions of a statement, with their parameters. */
 class Conditions {
   private readonly texts: string[] = [];
@@ -93,14 +124,24 @@ class Conditions {
 export class HistoryReader {
   constructor(private readonly database: DatabaseService) {}
 
-  events(query: HistoryQuery): Promise<Page<EventRow>> {
-    return this.page('events', query, new Conditions());
+  /** @param incarnation of the query's namespace; undefined for all */
+  events(query: HistoryQuery, incarnation: Incarnation | undefined): Promise<Page<EventRow>> {
+    const conditions = new Conditions();
+    if (incarnation !== undefined) conditions.add(...inIncarnation('events', incarnation));
+    return this.page('events', query, conditions);
   }
 
-  /** @param resources that the user may see */
-  changes(query: HistoryQuery, resources: readonly GroupResource[]): Promise<Page<ChangeRow>> {
+  async changes(query: HistoryQuery, visible: VisibleChanges): Promise<Page<ChangeRow>> {
     const conditions = new Conditions();
-    conditions.add(`(api_group || '/' || resource) = ANY(?)`, resources.map(keyOf));
+    const isOfResources = `(api_group || '/' || resource) = ANY(?)`;
+    const incarnation = await this.withExactStarts(query.namespace, visible.incarnation);
+    const [isOwn, ...lifetimes] = inIncarnation('changes', incarnation);
+    conditions.add(
+      `(${isOfResources} OR ${isOfResources} AND ${isOwn})`,
+      visible.everywhere.map(keyOf),
+      visible.inNamespace.map(keyOf),
+      ...lifetimes,
+    );
     if (query.isByUsers === true) conditions.add('user_name !~ ?', ownUsers);
     return this.page('changes', query, conditions);
   }
@@ -112,17 +153,41 @@ export class HistoryReader {
     return this.database.source.query(statement, conditions.values);
   }
 
-  /** Samples in the best resolution that still has the beginning of the time. Oldest first. */
+  /**
+   * Samples in the best resolution that still has the beginning of the time. Oldest first.
+   * @param incarnation of the query's namespace; undefined for all
+   */
   async usage(
     query: HistoryQuery,
     now: number,
+    incarnation: Incarnation | undefined,
   ): Promise<{ readonly resolution: number; readonly rows: readonly UsageRow[] }> {
     const { resolution } = usageLevels.find(({ keptMs }) => query.since.getTime() >= now - keptMs) ?? usageLevels[2];
     const conditions = conditionsOf({ ...query, kind: query.kind ?? 'Pod' });
     conditions.add('resolution = ?', resolution);
+    if (incarnation !== undefined) conditions.add(...inIncarnation('usage', incarnation));
     const statement = `SELECT ${time('time')} AS time, namespace, name, cpu, memory::float8 AS memory, received, sent, storage
       FROM usage WHERE ${conditions.toString()} ORDER BY usage.time, namespace, name LIMIT ${MAX_SAMPLES}`;
     return { resolution, rows: await this.database.source.query(statement, conditions.values) };
+  }
+
+  /**
+   * A `creationTimestamp` has whole seconds, and the objects of an earlier namespace may have been deleted in that second. The recorded
+   * creation of the Namespace has milliseconds.
+   */
+  private async withExactStarts(namespace: string, incarnation: Incarnation): Promise<Incarnation> {
+    if (incarnation.length === 0) return incarnation;
+    const creations = await this.database.source.query<{ readonly time: Date }[]>(
+      `SELECT time FROM changes
+       WHERE namespace = '' AND name = $1 AND api_group = '' AND resource = 'namespaces' AND verb = 'create'
+         AND date_trunc('second', time) = ANY($2::timestamptz[])`,
+      [namespace, incarnation.map(({ from }) => new Date(from))],
+    );
+    const times = creations.map((creation) => creation.time.getTime());
+    return incarnation.map((lifetime) => ({
+      ...lifetime,
+      from: Math.max(lifetime.from, ...times.filter((one) => one < lifetime.from + 1000)),
+    }));
   }
 
   /** Reads up to `limit` rows, or fewer if they are long. */

@@ -13,17 +13,21 @@ export const usageLevels = [
   { resolution: 3600, keptMs: Infinity },
 ] as const;
 
-/** The averages of complete intervals. $1: resolution, $2: resolution of the source, $3: now. */
+/**
+ * The averages of complete intervals. $1: resolution, $2: resolution of the source, $3: now.
+ * If two Namespace objects had a pod of the same name in one interval, only the later one gets the average.
+ */
 const reduce = `
-  INSERT INTO usage (resolution, kind, namespace, name, time, cpu, memory, received, sent, storage)
+  INSERT INTO usage (resolution, kind, namespace, name, time, cpu, memory, received, sent, storage, namespace_uid)
   SELECT $1::integer, kind, namespace, name, date_bin(make_interval(secs => $1), time, 'epoch') AS start,
-    avg(cpu), avg(memory), avg(received), avg(sent), avg(storage)
+    avg(cpu), avg(memory), avg(received), avg(sent), avg(storage), namespace_uid
   FROM usage
   WHERE resolution = $2 AND time < date_bin(make_interval(secs => $1), $3::timestamptz, 'epoch')
     AND time >= coalesce(
       (SELECT max(time) + make_interval(secs => $1) FROM usage WHERE resolution = $1 AND time > $3::timestamptz - interval '14 days'),
       '-infinity')
-  GROUP BY kind, namespace, name, start
+  GROUP BY kind, namespace, name, start, namespace_uid
+  ORDER BY max(time) DESC
   ON CONFLICT DO NOTHING`;
 
 /** Reduces the resolution of old metrics, and deletes what is older than the settings allow. */

@@ -1,11 +1,10 @@
 import { Controller, Get, Query, Res } from '@nestjs/common';
 import { type FastifyReply } from 'fastify';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
-import { forbidden, type GroupResource } from '#machinery';
-import { AccessReviews, type ListedResource } from '../sessions/access-reviews';
 import { type Session } from '../sessions/session';
 import { CurrentSession } from '../sessions/session.guard';
 import { allPages, changeCells, changeColumns, csvFile, eventCells, eventColumns } from './export';
+import { HistoryAccess } from './history-access';
 import { continueToken, type HistoryQuery, readHistoryQuery } from './history-query';
 import { HistoryReader, type Page, type UsageRow } from './history-reader.service';
 
@@ -17,7 +16,7 @@ type Row = { readonly id: string; readonly time: string };
 export class HistoryController {
   constructor(
     private readonly reader: HistoryReader,
-    private readonly access: AccessReviews,
+    private readonly access: HistoryAccess,
     @InjectDependencies() private readonly dependencies: ControllerDependencies,
   ) {}
 
@@ -28,8 +27,12 @@ export class HistoryController {
     @Res({ passthrough: true }) reply: FastifyReply,
   ): Promise<unknown> {
     const query = this.read(parameters);
-    await this.require(session, { group: '', resource: 'events', namespace: query.namespace });
-    const read = (page: HistoryQuery) => this.reader.events(page);
+    const incarnation = await this.access.require(session, {
+      group: '',
+      resource: 'events',
+      namespace: query.namespace,
+    });
+    const read = (page: HistoryQuery) => this.reader.events(page, incarnation);
     if (query.format === 'json') return listOf(await read(query));
     return this.download(reply, 'events', csvFile(eventColumns, allPages(query, read), eventCells));
   }
@@ -41,8 +44,8 @@ export class HistoryController {
     @Res({ passthrough: true }) reply: FastifyReply,
   ): Promise<unknown> {
     const query = this.read(parameters);
-    const resources = await this.visible(session, query, await this.reader.resources(query));
-    const read = (page: HistoryQuery) => this.reader.changes(page, resources);
+    const visible = await this.access.findVisible(session, query.namespace, await this.reader.resources(query));
+    const read = (page: HistoryQuery) => this.reader.changes(page, visible);
     if (query.format === 'json') return listOf(await read(query));
     return this.download(reply, 'changes', csvFile(changeColumns, allPages(query, read), changeCells));
   }
@@ -58,8 +61,8 @@ export class HistoryController {
     const listed = isClaim
       ? { group: 'servers.nestor.dev', resource: 'volumes' }
       : { group: 'metrics.k8s.io', resource: query.kind === 'Node' ? 'nodes' : 'pods' };
-    await this.require(session, { ...listed, namespace: query.namespace });
-    const { resolution, rows } = await this.reader.usage(query, this.dependencies.clock.now());
+    const incarnation = await this.access.require(session, { ...listed, namespace: query.namespace });
+    const { resolution, rows } = await this.reader.usage(query, this.dependencies.clock.now(), incarnation);
     if (query.format === 'json') return { resolution, items: rows };
     const measures: (keyof UsageRow)[] = isClaim ? ['storage'] : ['cpu', 'memory', 'received', 'sent'];
     const columns = ['time', 'namespace', 'name', ...measures] as const;
@@ -69,25 +72,6 @@ export class HistoryController {
 
   private read(parameters: Parameters): HistoryQuery {
     return readHistoryQuery(parameters, this.dependencies.clock.now());
-  }
-
-  private async require(session: Session, listed: ListedResource): Promise<void> {
-    if (await this.access.mayList(session, listed)) return;
-    const where = listed.namespace === '' ? 'at the cluster scope' : `in the namespace "${listed.namespace}"`;
-    throw forbidden(listed, '', `User "${session.user.name}" cannot list them ${where}`);
-  }
-
-  /** Objects may be of many kinds: the response has those that the user may list. */
-  private async visible(
-    session: Session,
-    { namespace }: HistoryQuery,
-    resources: readonly GroupResource[],
-  ): Promise<readonly GroupResource[]> {
-    if (await this.access.mayList(session, { group: '*', resource: '*', namespace })) return resources;
-    const allowed = await Promise.all(
-      resources.map((resource) => this.access.mayList(session, { ...resource, namespace })),
-    );
-    return resources.filter((_, index) => allowed[index]);
   }
 
   private download<T>(reply: FastifyReply, name: string, file: T): T {

@@ -3,6 +3,7 @@ import { CreateHistory1766510000000 } from './1766510000000-create-history';
 import { AddTraffic1766520000000 } from './1766520000000-add-traffic';
 import { HideSecretAnnotations1766530000000 } from './1766530000000-hide-secret-annotations';
 import { AddStorage1766540000000 } from './1766540000000-add-storage';
+import { AddNamespaceUid1766550000000 } from './1766550000000-add-namespace-uid';
 
 /** Ordered by timestamp. Never edit a released migration: add a new one. */
 export const migrations = [
@@ -11,4 +12,5 @@ export const migrations = [
   AddTraffic1766520000000,
   HideSecretAnnotations1766530000000,
   AddStorage1766540000000,
+  AddNamespaceUid1766550000000,
 ];

@@ -12,6 +12,8 @@ import { type Author, type ChangeRecord, describeChange } from './change-record'
 /** A change that a reader has not acknowledged yet. */
 export interface PendingChange extends ChangeRecord {
   readonly id: string;
+  /** The UID of the object's Namespace. Absent for cluster-scoped objects, and in the records of earlier versions. */
+  readonly namespaceUid?: string;
   /** The object's resourceVersion after the change. */
   readonly resourceVersion: string;
 }
@@ -60,8 +62,11 @@ export class ChangeLog {
   ): RequestOp | undefined {
     const now = this.clock.now();
     if (!this.hasReader(now) || this.isFull()) return undefined;
-    const record = describeChange(key, before, after, context, now);
-    if (record === undefined) return undefined;
+    const change = describeChange(key, before, after, context, now);
+    if (change === undefined) return undefined;
+    const namespaces = this.table.require(resources.namespaces);
+    const namespaceUid = namespaces.cache.get(namespaces.key('', change.namespace))?.object.metadata?.uid;
+    const record = { ...change, namespaceUid };
     const isLarge = objectBytes > MAX_OBJECT_BYTES;
     const value = Buffer.from(encodeJson(isLarge ? { ...record, changes: [], isTruncated: true } : record));
     this.pendingBytes += value.length;
