@@ -11,6 +11,8 @@ const minute = 60_000;
 const day = 24 * 60 * minute;
 const mebibyte = 2 ** 20;
 
+const lifetime = (uid: string) => ({ uid, from: 0, until: Infinity });
+
 /** A container that was measured every minute. */
 function steady(minutes: number, cpuCores: number, memoryBytes: number): ContainerHistory {
   const history = new ContainerHistory();
@@ -85,7 +87,7 @@ describe('the workload of a pod', () => {
 
 describe('the history of workloads', () => {
   it('combines all pods of a workload, also former ones', () => {
-    const history = new UsageHistory();
+    const history = new UsageHistory(() => [lifetime('only')]);
     const set = { kind: 'StatefulSet', name: 'db' };
     history.observe([pod('db-0', set), pod('db-1', set)], () => usage(start), 0);
     history.observe([pod('db-1', set)], () => usage(start + minute), minute);
@@ -109,13 +111,13 @@ describe('the history of workloads', () => {
   });
 
   it('counts the same measurement once', () => {
-    const history = new UsageHistory();
+    const history = new UsageHistory(() => [lifetime('only')]);
     for (const now of [0, 1]) history.observe([pod('one')], () => usage(start), now);
     expect(history.list().map(recommendationFor)).toMatchObject([{ observed: { samples: 1 } }]);
   });
 
   it('counts each container that was killed for lack of memory once', () => {
-    const history = new UsageHistory();
+    const history = new UsageHistory(() => [lifetime('only')]);
     const terminated = { reason: 'OOMKilled', containerID: 'x', exitCode: 137, finishedAt: '2026-01-01T00:00:30Z' };
     const killed = {
       ...pod('one'),
@@ -130,10 +132,26 @@ describe('the history of workloads', () => {
   });
 
   it('forgets workloads without pods after eight days, and the oldest of more than a thousand', () => {
-    const history = new UsageHistory();
+    const history = new UsageHistory(() => [lifetime('only')]);
     for (let i = 0; i < 1100; i++) history.observe([pod(`job-${i}`)], () => usage(start + i), i);
     expect(history.list()).toHaveLength(1001);
     history.observe([pod('last')], () => usage(start), 9 * day);
     expect(history.list().map(({ workload }) => workload.name)).toEqual(['last']);
   });
+});
+
+it("keeps the usage of a namespace's incarnations apart, and continues it after a restore", () => {
+  let uids = ['shop'];
+  const history = new UsageHistory(() => uids.map(lifetime));
+  const samples = (namespace?: string) =>
+    history.list(namespace).map((one) => [one.workload.name, recommendationFor(one).observed.samples]);
+  for (const time of [0, minute]) history.observe([pod('web'), pod('db')], () => usage(start + time), time);
+  uids = ['blog'];
+  expect(samples('default')).toEqual([]);
+  history.observe([pod('web')], () => usage(start + 2 * minute), 2 * minute);
+  expect(samples('default')).toEqual([['web', 1]]);
+  expect(Object.fromEntries(samples())).toEqual({ web: 1, db: 2 });
+  uids = ['restored', 'shop'];
+  history.observe([pod('web')], () => usage(start + 3 * minute), 3 * minute);
+  expect(Object.fromEntries(samples('default'))).toEqual({ web: 3, db: 2 });
 });

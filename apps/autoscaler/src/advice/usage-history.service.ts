@@ -1,7 +1,8 @@
 import { Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import { type Pod, resources } from '#api';
+import { type Namespace, type Pod, resources } from '#api';
 import { InjectClock, type Lister, InjectLister } from '#controller';
 import { type Clock, type Timer } from '#machinery';
+import { incarnationOf } from '#teams';
 import { UsageService } from '../usage/usage.service';
 import { UsageHistory, type WorkloadHistory } from './usage-history';
 
@@ -11,13 +12,14 @@ const intervalMs = 60_000;
 /** Observes the usage of all workloads once a minute. */
 @Injectable()
 export class UsageHistoryService implements OnApplicationBootstrap, OnApplicationShutdown {
-  private readonly history = new UsageHistory();
+  private readonly history = new UsageHistory((name) => incarnationOf(this.namespaces.get('', name)));
   private timer: Timer | undefined;
 
   constructor(
     private readonly usage: UsageService,
     @InjectClock() private readonly clock: Clock,
     @InjectLister(resources.pods) private readonly pods: Lister<Pod>,
+    @InjectLister(resources.namespaces) private readonly namespaces: Lister<Namespace>,
   ) {}
 
   onApplicationBootstrap(): void {

@@ -3,6 +3,7 @@ import { type DeepReadonly, getOrCreate, parseQuantity, quantityToNumber } from 
 import { type PodUsage } from '../usage/usage-store';
 import { ContainerHistory } from './container-history';
 import { type Workload, workloadOf } from '#pods';
+import { type Incarnation } from '#teams';
 
 type PodView = DeepReadonly<Pod>;
 
@@ -15,6 +16,7 @@ export interface WorkloadHistory {
 }
 
 interface Entry extends WorkloadHistory {
+  readonly namespaceUid: string;
   readonly containers: Map<string, ContainerHistory>;
   pod: PodView;
   seenAt: number;
@@ -32,6 +34,8 @@ export class UsageHistory {
   /** IDs of containers that were killed for lack of memory, by pod and container, so that each counts once. */
   private killed = new Map<string, string>();
 
+  constructor(private readonly incarnationOf: (namespace: string) => Incarnation) {}
+
   /** Adds the present usage of all pods. @param now by a monotonic clock */
   observe(pods: readonly PodView[], usageOf: (pod: PodView) => PodUsage | undefined, now: number): void {
     const uids = new Set(pods.map(({ metadata }) => metadata?.uid ?? ''));
@@ -39,8 +43,8 @@ export class UsageHistory {
     const seen = new Set<Entry>();
     for (const pod of pods) {
       const usage = usageOf(pod);
-      if (usage === undefined) continue;
-      const entry = this.touch(pod, now);
+      const entry = usage && this.touch(pod, now);
+      if (usage === undefined || entry === undefined) continue;
       seen.add(entry);
       this.add(entry, pod, usage);
       this.addKilled(entry, pod, killed);
@@ -53,16 +57,32 @@ export class UsageHistory {
     }
   }
 
+  /** The workloads of a namespace's present incarnation. Without a namespace: those of all incarnations, and the latest one of each name. */
   list(namespace?: string): readonly WorkloadHistory[] {
     const all = [...this.entries.values()];
-    return namespace === undefined ? all : all.filter((entry) => entry.namespace === namespace);
+    if (namespace === undefined)
+      return [...new Map(all.map((entry) => [keyOf(entry.namespace, entry.workload), entry])).values()];
+    const uids = this.incarnationOf(namespace).map(({ uid }) => uid);
+    return all.filter((entry) => entry.namespace === namespace && uids.includes(entry.namespaceUid));
   }
 
-  private touch(pod: PodView, now: number): Entry {
+  /** Undefined while the pod's namespace is not known. */
+  private touch(pod: PodView, now: number): Entry | undefined {
     const { namespace = '', creationTimestamp = '' } = pod.metadata ?? {};
     const workload = workloadOf(pod);
-    const key = [namespace, workload.apiVersion, workload.kind, workload.name].join('/');
-    const entry = this.entries.get(key) ?? { namespace, workload, containers: new Map(), pod, seenAt: now };
+    const uids = this.incarnationOf(namespace).map(({ uid }) => uid);
+    // A restored namespace continues the history that it had before.
+    const namespaceUid = uids.find((uid) => this.entries.has(keyOf(uid, workload))) ?? uids[0];
+    if (namespaceUid === undefined) return undefined;
+    const key = keyOf(namespaceUid, workload);
+    const entry = this.entries.get(key) ?? {
+      namespace,
+      namespaceUid,
+      workload,
+      containers: new Map(),
+      pod,
+      seenAt: now,
+    };
     if ((entry.pod.metadata?.creationTimestamp ?? '') <= creationTimestamp) entry.pod = pod;
     entry.seenAt = now;
     this.entries.delete(key);
@@ -89,6 +109,11 @@ export class UsageHistory {
       containers.get(name)?.killedForMemory(uid, requestOf(pod, name, 'memory'), Date.parse(finishedAt));
     }
   }
+}
+
+/** @param namespace its name or its UID */
+function keyOf(namespace: string, { apiVersion, kind, name }: Workload): string {
+  return [namespace, apiVersion, kind, name].join('/');
 }
 
 /** In cores or bytes; 0 if the container requests nothing. */
