@@ -4,6 +4,7 @@ import { createServer, type ServerResponse } from 'node:http';
 import { acmeCertificates, DomainLimits } from '#acme';
 import { resources, type Secret } from '#api';
 import { createCa } from '#pki';
+import { namespaceUidAnnotation } from '#teams';
 import { apiError } from '#testing';
 import { settings } from '../../../apps/ingress/src/settings';
 import { eventually } from '../../tools/eventually';
@@ -284,6 +285,43 @@ describeWith(['root', 'ip', 'pebble', 'nginx'], 'certificates by ACME', () => {
       await lab.expectProblem(/cannot store .*exceeded quota/);
       await lab.served('a.test');
       expect(lab.orders).toBe(1);
+    });
+
+    describe('in a namespace that is created again', () => {
+      const createNamespace = (uid: string): void =>
+        void lab.cluster.add({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', uid } });
+      const handOver = (): void => {
+        lab.cluster.remove(resources.ingresses, 'shop/web');
+        lab.cluster.remove(resources.namespaces, 'shop');
+        createNamespace('second');
+        lab.cluster.add(ingress(['b.test']));
+      };
+      beforeEach(() => createNamespace('first'));
+
+      it("leaves none of the earlier namespace's hosts in the record", async () => {
+        lab.cluster.add(ingress(['a.test']));
+        await lab.served('a.test');
+        await lab.idle();
+        lab.cluster.remove(resources.secrets, 'shop/tls');
+        handOver();
+        await lab.served('b.test');
+        const record = lab.cluster.get(acmeCertificates, 'shop.tls');
+        expect(record?.metadata?.annotations).toEqual({ [namespaceUidAnnotation]: 'second' });
+        expect(JSON.stringify(record)).not.toContain('a.test');
+      });
+
+      it("does not store the certificate of the earlier namespace's order", async () => {
+        lab.intercept = (path) => {
+          if (!path.startsWith('/certZ')) return;
+          lab.intercept = undefined;
+          handOver();
+        };
+        lab.cluster.add(ingress(['a.test']));
+        await lab.served('b.test');
+        expect(lab.cluster.takeWrites().filter((write) => write.endsWith('secrets shop/tls'))).toEqual([
+          'create secrets shop/tls',
+        ]);
+      });
     });
 
     it('keeps a Secret that a user creates during the order', async () => {

@@ -1,5 +1,5 @@
 import { acmeEvents } from '#acme';
-import { resources, type Secret } from '#api';
+import { type Namespace, resources, type Secret } from '#api';
 import { type ObjectClient } from '#client';
 import {
   deepEqualSemantic,
@@ -7,19 +7,31 @@ import {
   InjectClient,
   InjectClock,
   InjectConfig,
+  InjectLister,
   InjectRecorder,
   InjectWatches,
   KeyReconciler,
+  type Lister,
   type ReconcileResult,
   type Watches,
 } from '#controller';
 import { type Clock, type DeepReadonly, errorMessage, formatTime, ignoring, parseKey, unlessAborted } from '#machinery';
+import { isKeptFor } from '#teams';
 import { type AcmeIngressConfig } from '../config';
 import { type RoutedObjects, RoutingService } from '../controller/routing.service';
 import { collectDemands, type Demand } from './demands';
 import { Issuer } from './issuer';
 import { AcmeRecords, type OpenRecord, secretKey } from './records';
-import { afterFailure, AttemptError, countIssuance, endOfLimits, findPause, hourMs, needsOrder } from './schedule';
+import {
+  afterFailure,
+  AttemptError,
+  countIssuance,
+  endOfLimits,
+  findPause,
+  hourMs,
+  limitsForHosts,
+  needsOrder,
+} from './schedule';
 import {
   buildSecret,
   inspectSecret,
@@ -49,6 +61,7 @@ export class CertificateReconciler implements KeyReconciler {
     @InjectConfig() private readonly config: AcmeIngressConfig,
     @InjectClock() private readonly clock: Clock,
     @InjectWatches() private readonly watches: Watches,
+    @InjectLister(resources.namespaces) private readonly namespaces: Lister<Namespace>,
     routing: RoutingService,
   ) {
     routing.watchObjects((objects) => this.follow(objects));
@@ -119,7 +132,7 @@ export class CertificateReconciler implements KeyReconciler {
     for (const [key, { users, hosts, refusals }] of this.demands) {
       const { namespace, name } = parseKey(key);
       const versions = [...users, objects.secret(namespace, name)].map((object) => object?.metadata?.resourceVersion);
-      inputs.set(key, [versions, hosts, refusals].join());
+      inputs.set(key, [this.namespaces.get('', namespace)?.metadata.uid, versions, hosts, refusals].join());
     }
     for (const key of new Set([...inputs.keys(), ...this.inputs.keys()]))
       if (inputs.get(key) !== this.inputs.get(key)) this.watches.queue.add(key);
@@ -130,7 +143,14 @@ export class CertificateReconciler implements KeyReconciler {
     const { namespace, name: secretName } = parseKey(key);
     const { directory, email } = this.config.acme;
     const spec = { namespace, secretName, hosts, directory, email };
-    const record = (await this.records.open(key)) ?? (await this.records.create(spec));
+    const home = this.namespaces.get('', namespace);
+    const record = (await this.records.open(key)) ?? (await this.records.create(spec, home?.metadata.uid));
+    if (home?.metadata.uid !== undefined) {
+      const isInherited = !isKeptFor(home, record.value);
+      if (isInherited) await this.issuer.endOrder(record);
+      const contents = isInherited ? { spec, status: limitsForHosts(record.value.status, hosts) } : record.value;
+      await record.assign(home.metadata.uid, contents);
+    }
     if (!deepEqualSemantic(record.value.spec, spec)) {
       await this.issuer.endOrder(record);
       await record.save({ failure: undefined, thumbprint: undefined }, spec);
@@ -152,6 +172,9 @@ export class CertificateReconciler implements KeyReconciler {
     const key = secretKey(record.value);
     const demand = this.demands?.get(key);
     if (demand === undefined) return;
+    // A later namespace with the same name must not get the key for another team's hosts.
+    const home = this.namespaces.get('', record.value.spec.namespace);
+    if (home !== undefined && !isKeptFor(home, record.value)) return;
     const { secret, isForeign } = await this.readSecret(key, demand);
     if (isForeign) return;
     const changed = buildSecret(secret, record.value.spec, chainPem, keyPem);

@@ -11,6 +11,7 @@ import {
   InjectDependencies,
 } from '#controller';
 import { type DeepReadonly, hasReason, ignoring, objectKey } from '#machinery';
+import { namespaceUidAnnotation } from '#teams';
 
 const { group, version, kind } = acmeCertificates;
 const text = { type: 'string' };
@@ -49,13 +50,23 @@ export class OpenRecord {
 
   /** Writes only if something changes. `undefined` removes a field. */
   async save(changes: AcmeStatus, spec = this.value.spec): Promise<void> {
-    const changed = { ...this.value, spec, status: { ...this.value.status, ...changes } };
-    if (!deepEqualSemantic(changed, this.value))
-      this.value = await this.client.update<AcmeCertificate>(acmeCertificates, changed);
+    await this.write({ ...this.value, spec, status: { ...this.value.status, ...changes } });
+  }
+
+  /** Gives the record to a Namespace object. One write replaces all contents, so that its members never see the earlier ones. */
+  async assign(namespaceUid: string, contents: DeepReadonly<Pick<AcmeCertificate, 'spec' | 'status'>>): Promise<void> {
+    const annotations = { ...this.value.metadata?.annotations, [namespaceUidAnnotation]: namespaceUid };
+    const { spec, status } = contents;
+    await this.write({ ...this.value, metadata: { ...this.value.metadata, annotations }, spec, status });
   }
 
   async delete(): Promise<void> {
     await ignoring(this.client.delete(acmeCertificates, objectKey(this.value)), 'NotFound');
+  }
+
+  private async write(changed: DeepReadonly<AcmeCertificate>): Promise<void> {
+    if (!deepEqualSemantic(changed, this.value))
+      this.value = await this.client.update<AcmeCertificate>(acmeCertificates, changed);
   }
 }
 
@@ -91,8 +102,9 @@ export class AcmeRecords implements OnApplicationShutdown {
     return found && new OpenRecord(this.client, found);
   }
 
-  async create(spec: AcmeCertificate['spec']): Promise<OpenRecord> {
-    const metadata = { name: recordName(secretKey({ spec })) };
+  async create(spec: AcmeCertificate['spec'], namespaceUid: string | undefined): Promise<OpenRecord> {
+    const annotations = namespaceUid === undefined ? undefined : { [namespaceUidAnnotation]: namespaceUid };
+    const metadata = { name: recordName(secretKey({ spec })), annotations };
     const record = { apiVersion: `${group}/${version}`, kind, metadata, spec, status: {} };
     try {
       return new OpenRecord(this.client, await this.client.create(acmeCertificates, record));

@@ -115,3 +115,13 @@ export function endOfLimits({ failure, hold, issued = [] }: AcmeStatus): number 
   const times = [failure?.retryAt, hold?.until, ...issued.map(({ until }) => until)];
   return Math.max(...times.map((time) => (time === undefined ? 0 : Date.parse(time))));
 }
+
+/** What a later namespace with the same name takes over from a record: only the CA's limits for its own hosts. */
+export function limitsForHosts({ hold, issued = [] }: AcmeStatus, hosts: readonly string[]): AcmeStatus {
+  const isOwn = (host: string): boolean => hosts.includes(host);
+  const heldHosts = hold?.hosts?.filter(isOwn);
+  return {
+    hold: hold === undefined || heldHosts?.length === 0 ? undefined : { ...hold, hosts: heldHosts },
+    issued: issued.filter((one) => one.hosts.every(isOwn)),
+  };
+}

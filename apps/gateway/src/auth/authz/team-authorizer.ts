@@ -1,7 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { acmeCertificates } from '#acme';
 import { resources } from '#api';
-import { teamOf } from '#teams';
+import { isKeptFor, teamOf } from '#teams';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { type Attributes, type Authorizer, resourceAttributes, type Verdict } from './attributes';
 import { RbacAuthorizer } from './rbac-authorizer';
@@ -28,8 +28,18 @@ export class TeamAuthorizer implements Authorizer {
     let allowed = false;
     if (!isResourceRequest && path === dashboardPath) allowed = this.teamNamespaces().some((one) => may('get', one));
     else if (isRecord && ['get', 'list', 'watch', 'delete'].includes(verb))
-      allowed = this.teamNamespaces().some((one) => name.startsWith(`${one}.`) && may(verb, one));
+      allowed = this.teamNamespaces().some(
+        (one) => name.startsWith(`${one}.`) && may(verb, one) && !this.isForeignRecord(name, one),
+      );
     return { allowed, reason: allowed ? 'allowed for the members of a team' : '' };
+  }
+
+  /** A record outlives its namespace for as long as it counts against the CA's limits. */
+  private isForeignRecord(name: string, namespace: string): boolean {
+    const records = this.table.find(acmeCertificates.group, acmeCertificates.version, acmeCertificates.plural);
+    const record = records?.cache.get(records.key('', name))?.object;
+    const namespaces = this.table.require(resources.namespaces);
+    return record !== undefined && !isKeptFor(namespaces.cache.get(namespaces.key('', namespace))?.object, record);
   }
 
   private teamNamespaces(): string[] {
