@@ -6,6 +6,7 @@ import { ProxyModule } from '../extensions/proxy/proxy.module';
 import { Writer } from '../storage/registry/writer';
 import { StorageModule } from '../storage/storage.module';
 import { ApiServer } from './api-server';
+import { MemberReads } from './member-reads';
 import { PathHandler } from './non-resource/path-handler';
 import { Patcher } from './patcher';
 import { ResourceHandlers } from './resource-handlers';
@@ -28,6 +29,7 @@ import { WithoutUpgradeHandler } from './subresources/without-upgrade';
     ComponentStatusHandler,
     EvictionHandler,
     LogHandler,
+    MemberReads,
     Patcher,
     PathHandler,
     ResourceHandlers,

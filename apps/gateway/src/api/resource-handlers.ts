@@ -23,7 +23,13 @@ import { GatewayMetrics } from '../core/metrics/gateway-metrics';
 import { type ApiRequest } from '../core/request/api-request';
 import { type ApiResult, type ListResult, type ObjectResult, type WatchResult } from '../core/request/api-result';
 import { knownMediaTypes, protobufMediaType } from '../core/request/media-types';
-import { parseListOptions, parseRevision, parseWriteOptions, type WriteOptions } from '../core/request/options';
+import {
+  type ListOptions,
+  parseListOptions,
+  parseRevision,
+  parseWriteOptions,
+  type WriteOptions,
+} from '../core/request/options';
 import { isTrue, type RequestInfo } from '../core/request/request-info';
 import { type WriteContext, managerFromUserAgent } from '../core/request/write-context';
 import { type ServedResource } from '../core/resources/served-resource';
@@ -32,11 +38,12 @@ import { type DeleteOptions, validateDeleteOptions } from '../storage/registry/d
 import { Freshness } from '../storage/registry/freshness';
 import { recordUpdate } from '../storage/registry/ownership';
 import { uidMismatch } from '../storage/registry/preconditions';
-import { Reader } from '../storage/registry/reader';
+import { type ListPage, Reader } from '../storage/registry/reader';
 import { parseSelection } from '../storage/registry/selection';
 import { WatchBacklogs } from '../storage/registry/watch-backlogs';
 import { Watcher } from '../storage/registry/watcher';
 import { type UpdateSource, Writer } from '../storage/registry/writer';
+import { MemberReads } from './member-reads';
 import { applyMediaType, Patcher, requirePatchType } from './patcher';
 import { failWith } from './warned-error';
 
@@ -61,6 +68,7 @@ export class ResourceHandlers {
     private readonly reader: Reader,
     private readonly writer: Writer,
     private readonly patcher: Patcher,
+    private readonly members: MemberReads,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(RANDOM) private readonly random: () => number,
     @Inject(LOGGER) private readonly logger: Logger,
@@ -82,7 +90,7 @@ export class ResourceHandlers {
 
   async list(request: ApiRequest, info: RequestInfo, resource: ServedResource): Promise<ListResult> {
     const options = parseListOptions(request.query, false);
-    const page = await this.reader.list(resource, info.namespace, options, request.maximumListBytes);
+    const page = await this.readPage(request, info, resource, options, request.maximumListBytes);
     return { type: 'list', resource, ...page };
   }
 
@@ -94,6 +102,8 @@ export class ResourceHandlers {
     const selection = parseSelection(resource, options.labelSelector, options.fieldSelector, isCollection ? '' : name);
     const revision = parseRevision(options.resourceVersion, 'other');
     const withInitialState = options.sendInitialEvents ?? revision === 0;
+    const scope = this.members.scopeOf(request, info);
+    const oldestRevision = scope && !withInitialState ? await this.members.findOldestRevision(scope, revision) : 0;
     if (options.resourceVersion === '' && withInitialState) await freshness.latest();
     else if (withInitialState) await freshness.atLeast(revision);
     const seconds = options.timeoutSeconds ?? 0;
@@ -105,6 +115,7 @@ export class ResourceHandlers {
       withInitialState,
       withInitialEventsEnd: options.sendInitialEvents === true && options.allowWatchBookmarks,
       after: revision,
+      oldestRevision,
       bookmarks: options.allowWatchBookmarks,
       timeoutMs,
       onTooSlow: () => {
@@ -120,7 +131,10 @@ export class ResourceHandlers {
     return {
       type: 'watch',
       resource,
-      start: (sink) => new Watcher(plan, sink, clock, () => feed.revision, this.backlogs).start(),
+      start: (sink) => {
+        const limited = scope === undefined ? sink : this.members.limitWatch(scope, sink);
+        return new Watcher(plan, limited, clock, () => feed.revision, this.backlogs).start();
+      },
     };
   }
 
@@ -187,7 +201,7 @@ export class ResourceHandlers {
     const options = await decodeDeleteOptions(request);
     // Only a client that sets a limit expects a continue token.
     const maximumBytes = listOptions.limit > 0 ? request.maximumListBytes : undefined;
-    const page = await this.reader.list(resource, info.namespace, listOptions, maximumBytes);
+    const page = await this.readPage(request, info, resource, listOptions, maximumBytes);
     const warnings = [...deletionWarnings(resource, options)];
     // All loops below take their objects from one generator. If a deletion fails, `for … of` closes it, and the other loops stop, too.
     const rest = (function* () {
@@ -236,6 +250,18 @@ export class ResourceHandlers {
       },
     };
     return { context, warnings };
+  }
+
+  private async readPage(
+    request: ApiRequest,
+    info: RequestInfo,
+    resource: ServedResource,
+    options: ListOptions,
+    maximumBytes: number | undefined,
+  ): Promise<ListPage> {
+    const scope = this.members.scopeOf(request, info);
+    const page = await this.reader.list(resource, info.namespace, options, maximumBytes);
+    return scope === undefined ? page : this.members.limitPage(scope, page);
   }
 
   private async decode(

@@ -41,6 +41,8 @@ export interface WatchPlan {
   readonly withInitialEventsEnd: boolean;
   /** Send events after this revision; ignored if the initial state is sent. */
   readonly after: number;
+  /** The client may not start before this revision, even if the cache has earlier events. */
+  readonly oldestRevision?: number;
   readonly bookmarks: boolean;
   readonly timeoutMs: number;
   /** Called if the watch is ended because its client is too slow. */
@@ -130,8 +132,9 @@ export class Watcher implements CacheSubscriber, BacklogOwner {
     const { resource, after, withInitialState } = this.plan;
     const { cache } = resource;
     this.position = withInitialState ? this.revision() : after;
-    if (this.position < cache.oldestRevision) {
-      return this.fail(expired(`too old resource version: ${this.position} (${cache.oldestRevision})`).status);
+    const oldest = Math.max(cache.oldestRevision, this.plan.oldestRevision ?? 0);
+    if (this.position < oldest) {
+      return this.fail(expired(`too old resource version: ${this.position} (${oldest})`).status);
     }
     this.unsubscribe = cache.subscribe(this);
     this.enqueue(preselect(cache.eventsAfter(this.position) ?? [], this.plan));
