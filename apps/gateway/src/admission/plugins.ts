@@ -1,5 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { type DeviceClass, type LimitRange, type Resource, resources } from '#api';
+import { type DeviceClass, type LimitRange, type Resource, resources, type ServiceAccount } from '#api';
 import { type Clock, type DeepReadonly, type KubernetesObject } from '#machinery';
 import { type Authorizer, AUTHORIZER } from '../auth/authz/attributes';
 import { RbacAuthorizer } from '../auth/authz/rbac-authorizer';
@@ -39,6 +39,7 @@ import { resourceQuotaAdmission } from './built-in/resource-quota/resource-quota
 import { runtimeClassAdmission } from './built-in/runtime-class';
 import { serviceAccountAdmission } from './built-in/service-account';
 import { taintNodesByCondition } from './built-in/taint-nodes-by-condition';
+import { reusedNameAdmission } from './built-in/teams/reused-names';
 import { TeamAdmission } from './built-in/teams/team-admission';
 import { uploadedImageAdmission } from './built-in/uploaded-images';
 import type * as dynamic from './dynamic';
@@ -100,6 +101,8 @@ export class AdmissionPlugins extends AdmissionChain {
       const served = table.all.find(({ definition: { group, plural } }) => `${group}/${plural}` === kind);
       return served === undefined ? [] : [...objectsOf(served, namespace)];
     };
+    const latestAccount: LookUp<ServiceAccount> = async (namespace, name) =>
+      (await reader.find(table.require(resources.serviceAccounts), namespace, name))?.object;
     super([
       namespaceLifecycle(lookUp(resources.namespaces)),
       limitRanger(limitRanges),
@@ -138,6 +141,7 @@ export class AdmissionPlugins extends AdmissionChain {
         : []),
       escalationCheck(rbac),
       new TeamAdmission(lookUp(resources.namespaces), objectsOfKind, authorizer),
+      reusedNameAdmission(latestAccount, authorizer),
       ...dynamicAdmission(table, webhooks, authorizer),
       // After the webhooks, which may add containers.
       ...(config.uploads === undefined ? [] : [uploadedImageAdmission(table, reader)]),

@@ -16,11 +16,15 @@ interface ChangeOptions extends AdministratorOptions, Partial<Record<Lists, read
 export async function addTeam(name: string, options: ChangeOptions): Promise<void> {
   if ((await withTeams(options, (teams) => teams.list())).some((team) => team.name === name))
     throw new UserError(`the team ${name} exists; change it with nestor team set ${name}`);
-  await changeTeam({ name, namespaces: options.namespace ?? [name], domains: [] }, options);
+  const namespaces = options.namespace ?? [name];
+  await noteEarlierUsers(namespaces, options);
+  await changeTeam({ name, namespaces, domains: [] }, options);
 }
 
 export async function setTeam(name: string, options: ChangeOptions): Promise<void> {
-  await changeTeam(await findTeam(name, options), options);
+  const team = await findTeam(name, options);
+  await noteEarlierUsers(options.namespace?.filter((one) => !team.namespaces.includes(one)) ?? [], options);
+  await changeTeam(team, options);
 }
 
 export async function listTeams(options: AdministratorOptions & OutputOptions): Promise<void> {
@@ -89,6 +93,17 @@ async function changeTeam({ name, ...before }: Team, options: ChangeOptions): Pr
   });
   console.log(`team "${name}": namespaces ${namespaces.join(', ')}; domains ${domains.join(', ') || 'none'}`);
   console.log('Pods of other namespaces reach only what the team publishes.');
+}
+
+/** A namespace that changes its team keeps its users, who may be the members of a removed team. */
+async function noteEarlierUsers(namespaces: readonly string[], options: AdministratorOptions): Promise<void> {
+  for (const namespace of namespaces.filter((one) => isDns1123Label(one).length === 0)) {
+    const users = await withTeams(options, (teams) => teams.usersOf(namespace));
+    if (users.length > 0)
+      console.log(
+        `These users keep their roles in ${namespace}: ${users.join(', ')}. End one with: kubectl delete rolebinding nestor-user:<name> -n ${namespace}`,
+      );
+  }
 }
 
 function changeList(

@@ -7,7 +7,7 @@ import {
   readCredentials,
   withCluster,
 } from '#cluster';
-import { ApiError, UserError } from '#machinery';
+import { ApiError, terminalText, UserError } from '#machinery';
 import { kubeconfig } from '#pki';
 import { alignColumns, type OutputOptions, printJson } from '#terminal';
 import { addressForClients, readLocalServer } from '../../../server';
@@ -36,6 +36,7 @@ export async function addUser(name: string, options: AddUserOptions): Promise<vo
   console.error(`# ${name} has the role ${role} in ${where}. The kubeconfig is a secret, and is printed only once.`);
   for (const namespace of namespaces)
     console.error(`# ${await withUsers(access, (users) => users.describeReach(namespace))}`);
+  await warnAboutOtherBindings(access, name);
 }
 
 export async function grantRole(
@@ -62,8 +63,15 @@ export async function listUsers(options: AdministratorOptions & OutputOptions): 
 }
 
 export async function removeUser(name: string, options: AdministratorOptions): Promise<void> {
-  await withUsers(await readCredentials(options), (users) => users.remove(name));
+  const access = await readCredentials(options);
+  await withUsers(access, (users) => users.remove(name));
   console.log(`user "${name}" removed`);
+  await warnAboutOtherBindings(access, name);
+}
+
+async function warnAboutOtherBindings(access: ClusterAccess, name: string): Promise<void> {
+  for (const warning of await withUsers(access, (users) => users.describeOtherBindings(name)))
+    console.error(`# ${terminalText(warning)}`);
 }
 
 function withUsers<T>(access: ClusterAccess, use: (users: ClusterUsers) => Promise<T>): Promise<T> {

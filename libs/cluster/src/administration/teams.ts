@@ -14,7 +14,7 @@ import {
   UserError,
 } from '#machinery';
 import { exceededLimits, tracksResource } from '#quota';
-import { domainsOf, teamNames, teamOf } from '#teams';
+import { domainsOf, teamNames, teamOf, userNames } from '#teams';
 
 /** Limits of a ResourceQuota. Null removes one. */
 type Limits = Readonly<Record<string, string | null>>;
@@ -53,6 +53,12 @@ export class ClusterTeams {
       namespaces: members.map(({ metadata }) => metadata?.name ?? ''),
       domains: [...new Set(members.flatMap(domainsOf))],
     }));
+  }
+
+  /** The users of `nestor user` who have a role in the namespace. */
+  async usersOf(namespace: string): Promise<string[]> {
+    const { items } = await this.client.list(resources.roleBindings, { namespace, labelSelector: userNames.label });
+    return items.flatMap(({ metadata }) => metadata?.labels?.[userNames.label] ?? []);
   }
 
   quotaOf(namespace: string): Promise<DeepReadonly<ResourceQuota> | undefined> {

@@ -1,7 +1,7 @@
 import { type ClusterRoleBinding, type Resource, resources, type RoleBinding } from '#api';
 import { type ObjectClient } from '#client';
-import { type DeepReadonly, ignoring, isDns1123Subdomain, UserError } from '#machinery';
-import { teamOf } from '#teams';
+import { type DeepReadonly, ignoring, isDns1123Subdomain, keyOf, UserError } from '#machinery';
+import { teamOf, userNames } from '#teams';
 
 /** A role, and where it applies. */
 interface Grant {
@@ -20,10 +20,7 @@ interface User {
 
 type Binding = DeepReadonly<RoleBinding | ClusterRoleBinding>;
 
-/** Not the user's own namespace, whose editors may act as each of its ServiceAccounts. */
-const HOME = 'nestor-users';
-/** Marks the objects of a user. Others are never changed. */
-const LABEL = 'nestor.dev/user';
+const { namespace: HOME, label: LABEL } = userNames;
 const MAX_NAME_LENGTH = 63;
 const TOKEN_SECONDS = 3650 * 86_400;
 const RBAC = 'rbac.authorization.k8s.io';
@@ -44,11 +41,11 @@ export class ClusterUsers {
     requireUserName(name);
     const scopes = namespaces.length === 0 ? [undefined] : [...new Set(namespaces)];
     const bindings = await Promise.all(scopes.map((namespace) => this.bindingFor(name, role, namespace)));
-    await this.createAccount(name);
+    const uid = await this.createAccount(name);
     try {
       // An interrupted removal may have left some.
       await this.deleteBindings(name);
-      for (const binding of bindings) await this.client.create(resourceOf(binding), binding);
+      for (const binding of bindings) await this.client.create(resourceOf(binding), withUserUid(binding, uid));
       const { status } = await this.client.createSubresource<object, { status: { token: string } }>(
         resources.serviceAccounts,
         { namespace: HOME, name },
@@ -64,15 +61,11 @@ export class ClusterUsers {
 
   /** Gives an existing user a role in a further namespace. @throws UserError */
   async grant(name: string, role: string, namespace: string): Promise<void> {
-    const user = (await this.list()).find((one) => one.name === name);
-    if (user === undefined) throw new UserError(`there is no user ${name}; create one with nestor user add`);
-    if (
-      await ignoring(
-        this.client.create(resources.roleBindings, await this.bindingFor(name, role, namespace)),
-        'AlreadyExists',
-      )
-    )
-      return;
+    const { items } = await this.client.list(resources.serviceAccounts, { namespace: HOME, labelSelector: LABEL });
+    const uid = items.find(({ metadata }) => metadata?.name === name)?.metadata?.uid;
+    if (uid === undefined) throw new UserError(`there is no user ${name}; create one with nestor user add`);
+    const binding = withUserUid(await this.bindingFor(name, role, namespace), uid);
+    if (await ignoring(this.client.create(resources.roleBindings, binding), 'AlreadyExists')) return;
     throw new UserError(
       `${name} has a role in ${namespace}; end it with: kubectl delete rolebinding nestor-user:${name} -n ${namespace}`,
     );
@@ -86,6 +79,24 @@ export class ClusterUsers {
     const level = namespace.metadata?.labels?.['pod-security.kubernetes.io/enforce'] ?? 'privileged';
     const takeover = level === 'privileged' ? "mount the machines' files and keys, " : '';
     return `${name} is not a team: whoever may deploy there can ${takeover}connect to pods of other namespaces, route any domain that no team has, and claim any storage. To prevent that, run: nestor team add ${name}`;
+  }
+
+  /**
+   * Describes each binding that names the user, but that `add` and `grant` did not create. Kubernetes applies such a binding to every user who
+   * gets the name.
+   */
+  async describeOtherBindings(name: string): Promise<string[]> {
+    const namesUser = ({ metadata, subjects = [] }: Binding): boolean =>
+      subjects.some(({ kind, name: subject, namespace = metadata?.namespace }) =>
+        kind === 'ServiceAccount'
+          ? namespace === HOME && subject === name
+          : kind === 'User' && subject === `system:serviceaccount:${HOME}:${name}`,
+      );
+    const others = (await this.bindings()).filter((one) => one.metadata?.labels?.[LABEL] !== name && namesUser(one));
+    return others.map((binding) => {
+      const kind = binding.metadata?.namespace === undefined ? 'ClusterRoleBinding' : 'RoleBinding';
+      return `The ${kind} ${keyOf(binding)} gives the role ${binding.roleRef?.name} to whoever has the name ${name}; delete it if it was meant for somebody else.`;
+    });
   }
 
   async list(): Promise<User[]> {
@@ -115,16 +126,19 @@ export class ClusterUsers {
       throw new UserError(`there is no user ${name}; nestor user list prints the users`);
   }
 
-  private async createAccount(name: string): Promise<void> {
+  /** @returns its UID */
+  private async createAccount(name: string): Promise<string> {
     const { client } = this;
     const home = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: HOME } } as const;
     await ignoring(client.create(resources.namespaces, home), 'AlreadyExists');
     const metadata = { namespace: HOME, name, labels: { [LABEL]: name } };
     const request = client.create(resources.serviceAccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata });
-    if ((await ignoring(request, 'AlreadyExists')) === undefined)
+    const account = await ignoring(request, 'AlreadyExists');
+    if (account === undefined)
       throw new UserError(
         `the name ${name} is taken; choose another, add a namespace with nestor user grant, or run nestor user remove ${name} first`,
       );
+    return account.metadata?.uid ?? '';
   }
 
   private async bindingFor(name: string, role: string, namespace: string | undefined): Promise<Binding> {
@@ -151,7 +165,7 @@ export class ClusterUsers {
     return (await ignoring(this.client.get(resource, { namespace, name }), 'NotFound')) !== undefined;
   }
 
-  private async bindings(labelSelector: string): Promise<Binding[]> {
+  private async bindings(labelSelector?: string): Promise<Binding[]> {
     const [local, global] = await Promise.all([
       this.client.list(resources.roleBindings, { labelSelector }),
       this.client.list(resources.clusterRoleBindings, { labelSelector }),
@@ -168,6 +182,11 @@ export class ClusterUsers {
     }
     return bindings.length;
   }
+}
+
+/** Admission refuses to create such a binding again, as a restore would, for a later user with the same name. */
+function withUserUid(binding: Binding, uid: string): Binding {
+  return { ...binding, metadata: { ...binding.metadata, annotations: { [userNames.uidAnnotation]: uid } } };
 }
 
 /** Both kinds have the same fields. */
