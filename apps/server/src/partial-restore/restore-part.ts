@@ -16,6 +16,7 @@ import { withClusterLock } from '../machine/store-lock';
 import { checkClaimQuotas } from '../volume-objects/claim-quotas';
 import { type BackupReader, readContents } from './backup-contents';
 import { checkUnused, ClaimRestorer, type ClaimStep, type Transfer } from './claims';
+import { continueNamespace } from './continue-namespace';
 import { RestoreMachines } from './machines';
 import { CLAIMS, UPLOADED_IMAGES } from './object-rules';
 import { checkNamespace, describeObject, type Part, planObjects, type Step } from './plan';
@@ -98,6 +99,7 @@ async function restore(
     advice = 'The restore is not complete. Run the command again to complete it.';
     const isFirst = ({ saved }: Step): boolean => saved.resource === 'core/namespaces';
     problems.push(...(await writeObjects(client, steps.filter(isFirst), signal)));
+    for (const step of steps.filter(isFirst)) await continueNamespace(client, step, contents.createdAt);
     for (const [index, step] of steps.entries()) {
       signal.throwIfAborted();
       if (step.transfer !== undefined)
