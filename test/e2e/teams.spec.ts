@@ -1,12 +1,20 @@
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { type IncomingMessage } from 'node:http';
+import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text as readText } from 'node:stream/consumers';
+import { acmeCertificates } from '#acme';
 import { buildCrd, declareCustomResource, openObject, resources } from '#api';
 import { type ClosableObjectClient, createKubeconfigClient, loadKubeconfig } from '#client';
 import { ClusterUsers } from '#cluster';
+import { incarnationOf, namespaceUidAnnotation, restoredFromAnnotation } from '#teams';
 import { Cluster } from 'nestor/testing';
 import { addTeam, listTeams, removeTeam, setTeam } from '../../apps/nestor/src/team/team';
 import { reserveDomain } from '../../apps/server/src/dashboard/domain-objects';
+import { continueNamespace } from '../../apps/server/src/partial-restore/continue-namespace';
+import { type Step } from '../../apps/server/src/partial-restore/plan';
 import { eventually } from '../tools/eventually';
 
 const directory = mkdtempSync(join(tmpdir(), 'nestor-teams-'));
@@ -167,6 +175,7 @@ describe('a member', () => {
       () => patch({ labels: { 'pod-security.kubernetes.io/enforce': null } }),
       () => patch({ labels: { 'nestor.dev/isolated': null } }, 'status'),
       () => patch({ annotations: { 'nestor.dev/domains': 'example.net' } }),
+      ...[undefined, 'status'].map((part) => () => patch({ annotations: { [restoredFromAnnotation]: '{}' } }, part)),
     ])
       await expect(attempt()).rejects.toThrow('ask an administrator');
   });
@@ -308,5 +317,136 @@ describe('nestor team', () => {
   ])('refuses %j, and changes nothing', async (flags, cause) => {
     await expect(addTeam('bad', { ...options, ...flags })).rejects.toThrow(cause);
     await expect(labelsOf('bad')).rejects.toThrow('not found');
+  });
+});
+
+describe('a name that is used again', () => {
+  const readNamespace = (name: string) => admin.get(resources.namespaces, { namespace: '', name });
+  const deleteNamespace = async (name: string): Promise<void> => {
+    await admin.delete(resources.namespaces, { namespace: '', name });
+    await eventually(() => expect(readNamespace(name)).rejects.toThrow('not found'));
+  };
+  /** Creates the namespace for a team of the same name as its member. @returns the member's token */
+  const giveTo = async (team: string, namespace: string): Promise<string> => {
+    await addTeam(team, { ...options, namespace: [namespace] });
+    return new ClusterUsers(admin).add(team, 'cluster-admin', [namespace]);
+  };
+  const addSecret = (namespace: string, name: string) =>
+    admin.create(resources.secrets, { metadata: { namespace, name } });
+  const open = async (token: string, path: string): Promise<IncomingMessage> => {
+    const { server, ca } = await loadKubeconfig(options);
+    const request = get(server + path, { ca, headers: { authorization: `Bearer ${token}` }, agent: false });
+    return ((await once(request, 'response')) as [IncomingMessage])[0];
+  };
+  const read = async (token: string, path: string): Promise<string> => readText(await open(token, path));
+
+  it("shows no member the Secrets of the other team's time through watches and old revisions", async () => {
+    const path = '/api/v1/namespaces/turns/secrets';
+    const first = await giveTo('first', 'turns');
+    const { metadata: old } = await addSecret('turns', 'of-first');
+    const openWatch = readText(await open(first, `${path}?watch=true&timeoutSeconds=15`));
+    await deleteNamespace('turns');
+    const second = await giveTo('second', 'turns');
+    const { metadata: own } = await addSecret('turns', 'of-second');
+    expect((await openWatch).match(/of-(first|second)/g)).toEqual(['of-first', 'of-first']);
+
+    // The member's own past stays readable, although the Namespace has changed since.
+    await admin.patch(resources.namespaces, { namespace: '', name: 'turns' }, 'merge', {
+      metadata: { labels: { a: 'b' } },
+    });
+    const queriesAt = (revision = '') => [
+      `resourceVersionMatch=Exact&resourceVersion=${revision}`,
+      `watch=true&timeoutSeconds=1&resourceVersion=${Number(revision) - 1}`,
+    ];
+    const readAll = (token: string, revision?: string) =>
+      Promise.all(queriesAt(revision).map((query) => read(token, `${path}?${query}`)));
+    const both = (pattern: RegExp): unknown[] => [expect.stringMatching(pattern), expect.stringMatching(pattern)];
+    const operator = await new ClusterUsers(admin).add('operator', 'cluster-admin', []);
+    expect(await readAll(second, old?.resourceVersion)).toEqual(both(/"code":410/));
+    expect(await readAll(second, own?.resourceVersion)).toEqual(both(/of-second/));
+    expect(await readAll(operator, old?.resourceVersion)).toEqual(both(/of-first/));
+    const deletion = { method: 'DELETE', path: `${path}?${queriesAt(old?.resourceVersion)[0]}` } as const;
+    await expect((await connect(second)).raw(deletion)).rejects.toThrow('too old');
+  });
+
+  it("hides an earlier namespace's certificate records, also from a watch of their past", async () => {
+    await admin.create(resources.customResourceDefinitions, buildCrd(acmeCertificates, openObject({}), []));
+    await addNamespace('sites');
+    const { uid = '' } = (await readNamespace('sites')).metadata ?? {};
+    const key = { namespace: '', name: 'sites.tls' };
+    const record = {
+      metadata: { name: key.name, annotations: { [namespaceUidAnnotation]: uid } },
+      spec: { namespace: 'sites', secretName: 'tls', hosts: ['earlier.test'], directory: '', email: '' },
+      status: {},
+    };
+    await eventually(() => admin.create(acmeCertificates, record));
+    await deleteNamespace('sites');
+    const token = await giveTo('later', 'sites');
+    const member = await connect(token);
+    await expect(member.get(acmeCertificates, key)).rejects.toThrow('cannot get');
+    await expect(member.delete(acmeCertificates, key)).rejects.toThrow('cannot delete');
+
+    const { metadata: now } = await readNamespace('sites');
+    const { metadata: before } = await admin.patch(acmeCertificates, key, 'merge', { status: { problem: 'retired' } });
+    const annotations = { [namespaceUidAnnotation]: now?.uid };
+    await admin.patch(acmeCertificates, key, 'merge', { metadata: { annotations }, spec: { hosts: ['later.test'] } });
+    expect((await member.get(acmeCertificates, key)).spec.hosts).toEqual(['later.test']);
+    const path = `/apis/ingress.nestor.dev/v1alpha1/acmecertificates?fieldSelector=metadata.name=${key.name}`;
+    const watched = await read(token, `${path}&watch=true&timeoutSeconds=1&resourceVersion=${now?.resourceVersion}`);
+    expect(watched.match(/\w+\.test/g)).toEqual(['later.test']);
+    const listed = await read(token, `${path}&resourceVersionMatch=Exact&resourceVersion=${before?.resourceVersion}`);
+    expect(JSON.parse(listed)).toMatchObject({ items: [] });
+  });
+
+  it("continues a saved namespace's incarnation, but not in a copy or for another team", async () => {
+    await addTeam('saved', options);
+    const object = await readNamespace('saved');
+    const savedAt = new Date().toISOString();
+    const restore = async (name: string, existing?: object): Promise<string[]> => {
+      const step = { saved: { resource: 'core/namespaces', object }, manifest: { metadata: { name } }, existing };
+      await continueNamespace(admin, step as Step, savedAt);
+      return incarnationOf(await readNamespace(name))
+        .slice(1)
+        .map(({ uid }) => uid);
+    };
+    expect(await restore('saved', object)).toEqual([]);
+    await addNamespace('copy');
+    expect(await restore('copy')).toEqual([]);
+    await deleteNamespace('saved');
+    await addTeam('between', { ...options, namespace: ['saved'] });
+    expect(await restore('saved', await readNamespace('saved'))).toEqual([]);
+    await deleteNamespace('saved');
+    await addNamespace('saved', object.metadata?.labels);
+    expect(await restore('saved')).toEqual([object.metadata?.uid]);
+
+    // As --overwrite does.
+    const existing = await readNamespace('saved');
+    await admin.patch(resources.namespaces, { namespace: '', name: 'saved' }, 'merge', {
+      metadata: { annotations: null },
+    });
+    expect(await restore('saved', existing)).toEqual([object.metadata?.uid]);
+  });
+
+  it('gives a new user neither the token nor the restored roles of a removed one, and names other bindings', async () => {
+    const users = new ClusterUsers(admin);
+    await addNamespace('former');
+    const removed = await addUser('kim', 'edit', 'former');
+    const { metadata, roleRef, subjects } = await admin.get(resources.roleBindings, {
+      namespace: 'former',
+      name: 'nestor-user:kim',
+    });
+    const saved = { metadata: { ...metadata, uid: undefined, resourceVersion: undefined }, roleRef, subjects };
+    await admin.delete(resources.roleBindings, { namespace: 'former', name: 'nestor-user:kim' });
+    await admin.create(resources.roleBindings, saved);
+    await addTeam('heir', { ...options, namespace: ['former'] });
+    expect(printed).toContainEqual(expect.stringContaining('These users keep their roles in former: kim.'));
+
+    await users.remove('kim');
+    const added = await addUser('kim', 'edit', 'plain');
+    await expect(removed.list(resources.pods, { namespace: 'plain' })).rejects.toThrow('Unauthorized');
+    await expect(added.list(resources.pods, { namespace: 'former' })).rejects.toThrow('cannot list');
+    await expect(admin.create(resources.roleBindings, saved)).rejects.toThrow('an earlier user named kim');
+    await admin.create(resources.roleBindings, { metadata: { namespace: 'former', name: 'own' }, roleRef, subjects });
+    expect(await users.describeOtherBindings('kim')).toEqual([expect.stringContaining('RoleBinding former/own')]);
   });
 });

@@ -1,4 +1,5 @@
 /** @needs much-cpu */
+import { Random } from '#testing';
 import { eventually } from '../../tools/eventually';
 import { Pebble } from '../../tools/pebble';
 import { describeWith } from '../../tools/requirements';
@@ -6,6 +7,10 @@ import { isLong, seed } from '../../tools/run-settings';
 import { signInFromLaptop } from '../laptop';
 import { ServersLab, START_MS } from '../servers-lab';
 import { carelessActions, composeScript } from './careless-actions';
+import { reusedNamespace } from './reused-names';
+import { type Step, type TwoTeams } from './step';
+
+const steps: readonly Step[] = [reusedNamespace];
 
 /** The cause of each refusal, with its way out. */
 const refusals = [
@@ -45,12 +50,14 @@ describeWith(['nats', 'root', 'nft', 'ip', 'busybox', 'pebble', 'postgres'], 'tw
   beforeAll(async () => {
     lab = await ServersLab.create(2);
     pebble = await Pebble.startInLab(lab);
-    const sites = ['shop', 'blog'].flatMap((team) => ['', 'www.', 'm.'].map((start) => `${start}${team}.example.com`));
+    const sites = ['shop', 'blog'].flatMap((team) =>
+      ['', 'www.', 'm.', `${team}-mark.`].map((start) => `${start}${team}.example.com`),
+    );
     pebble.setNames(Object.fromEntries([...sites, dashboard].map((name) => [name, ['10.0.0.11']])));
     lab.start('host1', 'mkdir /run/ssh; echo ssh >/run/ssh/index.html; exec busybox httpd -f -p 22 -h /run/ssh');
     await lab.init(
       'host1',
-      `--runtime native --ingress --acme-email ops@example.com ${pebble.flags} --dashboard-domain ${dashboard}`,
+      `--runtime native --logs --ingress --acme-email ops@example.com ${pebble.flags} --dashboard-domain ${dashboard}`,
     );
     const shopServices = { db: { volumes: ['data:/data'] }, mail: { ports: ['7000:8080'] } };
     const setUp = async (team: string): Promise<void> => {
@@ -199,8 +206,7 @@ describeWith(['nats', 'root', 'nft', 'ip', 'busybox', 'pebble', 'postgres'], 'tw
     await expect(member('blog', 'kubectl delete acmecertificate shop.web-tls')).rejects.toThrow('Forbidden');
   });
 
-  it("keeps one team's site, data and certificate, whatever the other deploys", async () => {
-    await member('shop', `kubectl exec deployment/db -- /bin/busybox sh -c 'echo orders >/data/table'`);
+  describe("without harm to shop's site, data and certificate", () => {
     const visit = (): Promise<string> =>
       lab.sh('host2', `curl -fsS -m 20 10.0.0.11:22 10.0.0.11:7000; ${curl('shop.example.com')} -w '%{certs}'`);
     const inspect = (): Promise<string> =>
@@ -208,22 +214,45 @@ describeWith(['nats', 'root', 'nft', 'ip', 'busybox', 'pebble', 'postgres'], 'tw
         'shop',
         `kubectl exec deployment/db -- /bin/busybox cat /data/table; kubectl get pods -o jsonpath='{..containerID}'`,
       );
-    const [site, data] = [await visit(), await inspect()];
-    expect(site).toMatch(/^ssh\nshop\nshop\n.*BEGIN CERTIFICATE/s);
-    expect(data).toMatch(/^orders\n./);
+    const signIn: TwoTeams['signIn'] = async (team) => {
+      const origin = `https://${dashboard}`;
+      const cookies = `${lab.directory}/${team}/cookies`;
+      const token = await member(team, `kubectl config view --raw -o jsonpath='{.users[0].user.token}'`);
+      await browse(`-f -H 'Origin: ${origin}' -c ${cookies} --json '{"token":"${token}"}' ${origin}/api/session`);
+      return (path) => browse(`-f -b ${cookies} '${origin}${path}'`);
+    };
+    let site: string;
+    let data: string;
 
-    const outcomes = new Set<string>();
-    const unexplained: string[] = [];
-    for (const action of carelessActions(seed, isLong ? 60 : 10)) {
-      const command = lab.start('host2', asMember('blog', action));
-      const isRefused = (await command.exitCode) !== 0;
-      outcomes.add(isRefused ? 'refused' : 'accepted');
-      if (isRefused && !refusals.some((refusal) => refusal.test(command.output)))
-        unexplained.push(`${action}\n${command.output}`);
-      expect({ action, site: await visit() }).toEqual({ action, site });
-    }
-    expect(unexplained).toEqual([]);
-    expect(outcomes).toEqual(new Set(['accepted', 'refused']));
-    expect([await inspect(), await visit()]).toEqual([data, site]);
+    beforeAll(async () => {
+      await eventually(() => browse(`-f https://${dashboard}/healthz`), START_MS);
+      await member('shop', `kubectl exec deployment/db -- /bin/busybox sh -c 'echo orders >/data/table'`);
+      site = await visit();
+      data = await inspect();
+      expect(site).toMatch(/^ssh\nshop\nshop\n.*BEGIN CERTIFICATE/s);
+      expect(data).toMatch(/^orders\n./);
+    });
+
+    it.each(new Random(seed).shuffled(steps).map((step) => [step.name, step] as const))('%s', async (_, step) => {
+      const admin = (script: string): Promise<string> => lab.sh('host1', script);
+      await step.run({ lab, random: new Random(seed), admin, member, signIn });
+      expect([await inspect(), await visit()]).toEqual([data, site]);
+    });
+
+    it('accepts or explains whatever the other team deploys', async () => {
+      const outcomes = new Set<string>();
+      const unexplained: string[] = [];
+      for (const action of carelessActions(seed, isLong ? 60 : 10)) {
+        const command = lab.start('host2', asMember('blog', action));
+        const isRefused = (await command.exitCode) !== 0;
+        outcomes.add(isRefused ? 'refused' : 'accepted');
+        if (isRefused && !refusals.some((refusal) => refusal.test(command.output)))
+          unexplained.push(`${action}\n${command.output}`);
+        expect({ action, site: await visit() }).toEqual({ action, site });
+      }
+      expect(unexplained).toEqual([]);
+      expect(outcomes).toEqual(new Set(['accepted', 'refused']));
+      expect([await inspect(), await visit()]).toEqual([data, site]);
+    });
   });
 });
