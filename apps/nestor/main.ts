@@ -1,3 +1,4 @@
+import { protectConsole } from '#terminal';
 import { runCli } from './src/cli/cli';
 
 const EXIT_GRACE_MS = 2_000;
@@ -10,6 +11,8 @@ function ignoreLostOutput(this: NodeJS.WriteStream, error: NodeJS.ErrnoException
   if (this.isTTY && error.code === 'EIO') return;
   if (!['EPIPE', 'ENOSPC', 'EDQUOT'].includes(error.code ?? '')) throw error;
 }
+
+protectConsole();
 
 void runCli(process.argv).then((exitCode) => {
   process.exitCode = exitCode;

@@ -200,4 +200,4 @@ export { LengthPrefixedReader } from './src/length-prefixed-reader';
 export { binarySearch } from './src/binary-search';
 export { differences, type FieldChange } from './src/difference';
 export { withoutPasswords } from './src/without-passwords';
-export { terminalText } from './src/terminal-text';
+export { terminalLogLine, terminalText } from './src/terminal-text';

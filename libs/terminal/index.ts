@@ -3,4 +3,5 @@ export { ChildExit, withInterruption } from './src/command-exit';
 export { type Dialog, terminalDialog } from './src/dialog';
 export { type OutputOptions, printJson, progressStdio, reserveStandardOutput } from './src/output';
 export { ProgressLine } from './src/progress-line';
+export { protectConsole } from './src/safe-console';
 export { shellWord } from './src/shell-word';

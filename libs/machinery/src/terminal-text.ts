@@ -9,3 +9,15 @@ export function terminalText(text: string): string {
     return code.length <= 2 ? `\\x${code.padStart(2, '0')}` : `\\u${code.padStart(4, '0')}`;
   });
 }
+
+/** Colours, and what a progress bar needs to redraw its own line. */
+// oxlint-disable-next-line no-control-regex -- finding control characters is the purpose
+const harmless = /(\x1b\[[\d;]*[mK]|\r)/;
+
+/** Like `terminalText`, for a line of a container's log: it keeps the colours. */
+export function terminalLogLine(line: string): string {
+  return line
+    .split(harmless)
+    .map((part, index) => (index % 2 === 0 ? terminalText(part) : part))
+    .join('');
+}

@@ -1,4 +1,5 @@
 import { Console } from 'node:console';
+import { protectConsole, terminalLines } from './safe-console';
 
 export interface OutputOptions {
   readonly output?: 'json';
@@ -7,7 +8,7 @@ export interface OutputOptions {
 /** The only big integers are the IDs of the store, which are hexadecimal in the text output, too. */
 export function printJson(value: unknown): void {
   const text = JSON.stringify(value, (_, one: unknown) => (typeof one === 'bigint' ? one.toString(16) : one), 2);
-  process.stdout.write(`${text}\n`);
+  process.stdout.write(`${terminalLines(text)}\n`);
 }
 
 let isReserved = false;
@@ -16,6 +17,7 @@ let isReserved = false;
 export function reserveStandardOutput(): void {
   isReserved = true;
   globalThis.console = new Console(process.stderr);
+  protectConsole();
 }
 
 /** The `stdio` of a child process whose output is text for people. */

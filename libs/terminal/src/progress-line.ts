@@ -1,4 +1,4 @@
-import { type Clock } from '#machinery';
+import { type Clock, terminalText } from '#machinery';
 
 /** Work that completes within this time shows no progress. */
 const quietMs = 2_000;
@@ -25,7 +25,7 @@ export class ProgressLine {
     if (now - this.startedAt < quietMs || now - this.shownAt < interval) return;
     this.shownAt = now;
     this.isShown = true;
-    const line = text();
+    const line = terminalText(text());
     this.output.write(isTerminal ? `\r${line.slice(0, (this.output.columns ?? 80) - 1)}\x1b[K` : `${line}\n`);
   }
 

@@ -1,13 +1,10 @@
-import { terminalText } from '#machinery';
 import { alignColumns } from '#terminal';
 import { type ClusterStatus, type ServerStatus } from '../../../server';
 import { describeSummaries } from '../volume/list';
 
 function describeNode(node: ClusterStatus['nodes'][number] | undefined): string {
   if (node === undefined) return 'unknown';
-  return node.ready
-    ? terminalText(node.pressure.join(', ')) || (node.isCordoned ? 'ready, cordoned' : 'ready')
-    : 'not ready';
+  return node.ready ? node.pressure.join(', ') || (node.isCordoned ? 'ready, cordoned' : 'ready') : 'not ready';
 }
 
 export function describeCluster({ servers, nodes, notes = [], replicatedVolumes }: ClusterStatus): string {

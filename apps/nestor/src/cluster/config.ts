@@ -1,5 +1,5 @@
 import { ask, dataDirectory, isServerDirectory } from '#cluster';
-import { terminalText, withoutPasswords } from '#machinery';
+import { withoutPasswords } from '#machinery';
 import { alignColumns } from '#terminal';
 import { changesOf, clusterSchema, ineffectiveValues, keys, resolveConfig } from '../../../composition';
 import { explainStartError } from '../../../local';
@@ -24,9 +24,7 @@ export async function printConfig(
     value ?? `(${keys.get(key)?.setting.absent ?? 'not set'})`,
   ]);
   console.log(
-    options.output === 'json'
-      ? JSON.stringify(rows, null, 2)
-      : alignColumns([['KEY', 'SOURCE', 'VALUE'], ...cells.map((row) => row.map(terminalText))]),
+    options.output === 'json' ? JSON.stringify(rows, null, 2) : alignColumns([['KEY', 'SOURCE', 'VALUE'], ...cells]),
   );
   const running = (await ask(directory.socket, 'report'))?.settings;
   const pending =

@@ -1,7 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { kubeconfigPaths } from '#client';
 import { dataDirectory, type DataDirectory, namedDirectories } from '#cluster';
-import { terminalText } from '#machinery';
 import { alignColumns, printJson } from '#terminal';
 import { inspectCluster, readKubeconfigDocument } from '../../../local';
 
@@ -12,7 +11,7 @@ export async function listClusters({ output }: { readonly output?: 'json' | 'nam
   if (output === 'name') return clusters.flatMap(({ name }) => name ?? []).forEach((name) => console.log(name));
   if (clusters.length === 0) return console.error('No clusters found. Start one with: nestor up');
   const rows = clusters.map(({ name, status, runtime, nodes, server, context, dataDir }) =>
-    [name, status, runtime, nodes, server, context, dataDir].map((cell) => terminalText(String(cell ?? '-'))),
+    [name, status, runtime, nodes, server, context, dataDir].map((cell) => String(cell ?? '-')),
   );
   console.log(alignColumns([['NAME', 'STATUS', 'RUNTIME', 'NODES', 'SERVER', 'CONTEXT', 'DATA DIRECTORY'], ...rows]));
 }

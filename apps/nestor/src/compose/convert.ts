@@ -62,8 +62,8 @@ export async function config(
 
 /** The text may have secrets, so a new file is private. */
 async function printOrSave(text: string, file?: string): Promise<void> {
-  // Unlike a write to the stream, this ignores a reader that has gone.
-  if (file === undefined) return console.log(text.slice(0, -1));
+  // Not through the console, which would escape the marks for the direction of text, and so change values.
+  if (file === undefined) return void process.stdout.write(text);
   await writeFile(file, text, { mode: 0o600 }).catch((error: unknown) => {
     throw new UserError(`cannot write the output: ${errorMessage(error)}`);
   });

@@ -1,5 +1,4 @@
 import * as engine from '#compose/engine';
-import { terminalText } from '#machinery';
 import { alignColumns } from '#terminal';
 import { adviseOnInterruption } from './advice';
 import { reporterFor, withRunningProject } from './cluster';
@@ -12,7 +11,7 @@ export async function releases(options: ClusterOptions & { format: 'table' | 'js
   const rows = all.map(({ number, time, author, status, command, images }) => {
     const user = author.replace(/^system:serviceaccount:nestor-users:/, '');
     const cells = [String(number), time, user, status, command, images.replaceAll('\n', '; ')];
-    return cells.map((cell) => terminalText(cell || '-'));
+    return cells.map((cell) => cell || '-');
   });
   console.log(alignColumns([['RELEASE', 'TIME', 'AUTHOR', 'STATUS', 'COMMAND', 'IMAGES'], ...rows]));
 }

@@ -76,8 +76,7 @@ function questionOf(words: readonly string[], { from, to }: WhyOptions): (inquir
 function printReport({ causes, notes = [], route = [], hops = [], steps = [], checked, unread }: Report): void {
   if (route.length > 0) console.log(`Served by ${route.map(formatRef).join(' → ')} in ${route[0]?.namespace}\n`);
   const rows = [...hops, ...steps];
-  if (rows.length > 0)
-    console.log(`${alignColumns(rows.map(({ name, result, detail }) => [name, result, terminalText(detail)]))}\n`);
+  if (rows.length > 0) console.log(`${alignColumns(rows.map(({ name, result, detail }) => [name, result, detail]))}\n`);
   if (causes.length > 0) console.log(`${formatCauses(causes)}\n`);
   if (notes.length > 0) console.log(`${formatCauses(notes, 'NOTE')}\n`);
   const last = steps.at(-1);

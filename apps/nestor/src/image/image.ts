@@ -15,7 +15,7 @@ import {
 } from '#images/build';
 import { shortId } from '#images/pins';
 import type { RemoteImages } from '#images/remote';
-import { countOf, terminalText, UserError } from '#machinery';
+import { countOf, UserError } from '#machinery';
 import { alignColumns, type OutputOptions, printJson } from '#terminal';
 import { ClusterImages, type PullOptions } from '../../../local/images';
 import { type ImageOptions, usesUploads } from './image-options';
@@ -119,11 +119,14 @@ export async function listImages(options: ImageOptions & OutputOptions): Promise
 async function listUploads(remote: RemoteImages, options: OutputOptions): Promise<void> {
   const versions = await withCluster(remote.access, (client) => remote.list(client));
   if (options.output === 'json') return printJson(versions);
-  const rows = versions.map(({ id, tags, sizeBytes, isLatest, uploadedAt, uploadedBy }) =>
-    [...tags, isLatest ? 'latest' : 'earlier', shortId(id), formatSize(sizeBytes), uploadedAt, uploadedBy].map(
-      terminalText,
-    ),
-  );
+  const rows = versions.map(({ id, tags, sizeBytes, isLatest, uploadedAt, uploadedBy }) => [
+    ...tags,
+    isLatest ? 'latest' : 'earlier',
+    shortId(id),
+    formatSize(sizeBytes),
+    uploadedAt,
+    uploadedBy,
+  ]);
   console.log(alignColumns([['IMAGE', 'VERSION', 'IMAGE ID', 'SIZE', 'UPLOADED', 'BY'], ...rows]));
 }
 

@@ -21,7 +21,7 @@ export async function printVolumes(
 function describeUnclaimed(all: readonly UnclaimedData[]): string {
   const rows = all.map(({ claim = '-', state, deletedAt, volume, kind, size = '-', nodes }) =>
     [claim, state === 'deleted' ? `deleted ${deletedAt}` : state, kind, size, nodes.join(',') || '-', volume].map(
-      (text) => terminalText(String(text)),
+      String,
     ),
   );
   const table = alignColumns([['FORMER CLAIM', 'STATE', 'KIND', 'SIZE', 'ON', 'VOLUME'], ...rows]);

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { streamOptionsOf } from '#client';
 import { messageOfResponse, podUrl } from '#client/streams';
 import { streamLines } from '#host';
-import { delay, errorMessage, formatTime, UserError } from '#machinery';
+import { delay, errorMessage, formatTime, terminalLogLine, UserError } from '#machinery';
 import { checkServiceNames, type ReplicaPod, replicaPods } from '../state/replicas';
 import { type Session } from '../state/session';
 
@@ -118,8 +118,11 @@ export class LogPrinter {
   async print(replica: ReplicaPod, tail: number | undefined, overrides: LogQuery = {}): Promise<void> {
     const { stdout } = this.session.reporter;
     const prefix = this.options.logPrefix ? `${replicaName(replica).padEnd(this.prefixWidth)}  | ` : '';
+    // A file or a pipe gets the log as it is.
+    const isTerminal = 'isTTY' in stdout && stdout.isTTY === true;
     await this.read(replica, tail, overrides, async (line) => {
-      if (!stdout.write(`${prefix}${line}\n`)) await once(stdout, 'drain', { signal: this.abort.signal });
+      const shown = isTerminal ? terminalLogLine(line) : line;
+      if (!stdout.write(`${prefix}${shown}\n`)) await once(stdout, 'drain', { signal: this.abort.signal });
     });
   }
 
