@@ -16,5 +16,6 @@ export {
 } from './src/local-records';
 export { findVolume, hasOtherVolumeMode, isReachableFrom, isVolumeOf, mismatch } from './src/match-volume';
 export { csiDriverOf } from './src/migrated-plugins';
+export { areBound, boundVolumeOf, reservationAnnotation, reservationIn } from './src/ownership';
 export { claimNameOf, ephemeralMark, isClaimOf } from './src/pod-claims';
 export { choosesStorageClass, defaultStorageClass, storageClassOf, defaultClassAnnotations } from './src/storage-class';

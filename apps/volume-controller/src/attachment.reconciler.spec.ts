@@ -16,13 +16,17 @@ describe('attachments of CSI volumes', () => {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
     metadata: { name: 'pv' },
-    spec: { accessModes, csi: { driver, volumeHandle: 'disk-1' }, claimRef: { namespace: 'default', name: 'data' } },
+    spec: {
+      accessModes,
+      csi: { driver, volumeHandle: 'disk-1' },
+      claimRef: { namespace: 'default', name: 'data', uid: 'claim' },
+    },
   });
   beforeEach(() => {
     cluster = new FakeCluster().add(node('n1').ready(), node('n2').ready(), volume(['ReadWriteOnce']), {
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
-      metadata: { namespace: 'default', name: 'data' },
+      metadata: { namespace: 'default', name: 'data', uid: 'claim' },
       spec: { volumeName: 'pv' },
     } as never);
     const config = { clientAs: () => cluster.client };
@@ -48,6 +52,12 @@ describe('attachments of CSI volumes', () => {
     cluster.remove(resources.pods, 'default/a');
     expect(await nodesWithVolume()).toEqual(['n1']);
     cluster.edit(resources.nodes, 'n1', ({ status }) => (status!.volumesInUse = []));
+    expect(await nodesWithVolume()).toEqual([]);
+  });
+
+  it('attach no volume for a later claim of the same name', async () => {
+    cluster.edit(resources.persistentVolumes, 'pv', ({ spec }) => (spec!.claimRef!.uid = 'earlier'));
+    cluster.add(user('a', 'n1'));
     expect(await nodesWithVolume()).toEqual([]);
   });
 

@@ -30,7 +30,7 @@ import {
   isConditionTrue,
 } from '#machinery';
 import { isPodTerminal } from '#pods';
-import { attachmentName, isAttachmentOf, uniqueVolumeName } from '#volumes';
+import { areBound, attachmentName, isAttachmentOf, uniqueVolumeName } from '#volumes';
 import { announceVolume, withdrawVolume } from './attached-volumes';
 import { claimKeys } from './replicated/volume-cache';
 import { type VolumeView } from './volume-binder';
@@ -127,11 +127,12 @@ export class AttachmentReconciler implements Reconciler<PersistentVolume> {
   }
 
   /** The pods for which the volume must be attached to their nodes. */
-  private usersOf({ metadata, spec }: VolumeView): readonly PodView[] {
+  private usersOf(volume: VolumeView): readonly PodView[] {
+    const { spec } = volume;
     const source = spec?.csi;
     if (source === undefined || this.drivers.get('', source.driver)?.spec.attachRequired === false) return [];
     const { namespace = '', name = '' } = spec?.claimRef ?? {};
-    if (this.claims.get(namespace, name)?.spec?.volumeName !== metadata?.name) return [];
+    if (!areBound(this.claims.get(namespace, name), volume)) return [];
     return this.pods.byIndex(BY_CLAIM, formatKey(namespace, name)).filter(usesVolumes);
   }
 

@@ -17,7 +17,11 @@ describe('the expansion of a volume', () => {
       apiVersion: 'v1',
       kind: 'PersistentVolume',
       metadata: { name: 'disk', annotations: { 'pv.kubernetes.io/provisioned-by': provisioner } },
-      spec: { capacity: { storage: '1Gi' }, claimRef: { uid: 'claim' }, local: { path: '/disk' } },
+      spec: {
+        capacity: { storage: '1Gi' },
+        claimRef: { namespace: 'default', name: 'data', uid: 'claim' },
+        local: { path: '/disk' },
+      },
     };
     cluster = new FakeCluster().add(claim, volume);
     run = startReconciler(cluster, ExpandReconciler);

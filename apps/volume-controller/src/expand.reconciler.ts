@@ -2,7 +2,7 @@ import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#a
 import { type ObjectClient } from '#client';
 import { type EventRecorder, InjectClient, type Lister, InjectLister, InjectRecorder, Reconciler } from '#controller';
 import { type Stored, compareQuantities, parseQuantity, withoutCondition } from '#machinery';
-import { localPath } from '#volumes';
+import { boundVolumeOf, localPath } from '#volumes';
 import { isLocalVolume } from './local-path/local-volume';
 import { type VolumeView } from './volume-binder';
 
@@ -25,8 +25,8 @@ export class ExpandReconciler implements Reconciler<PersistentVolumeClaim> {
 
   async reconcile(claim: Stored<PersistentVolumeClaim>): Promise<void> {
     if (claim.status?.phase !== 'Bound' || !isSmaller(claim.status.capacity?.storage, requested(claim))) return;
-    const volume = this.volumes.get('', claim.spec?.volumeName ?? '');
-    if (volume?.spec?.claimRef?.uid !== claim.metadata.uid || volume === undefined) return;
+    const volume = boundVolumeOf(claim, (name) => this.volumes.get('', name));
+    if (volume === undefined) return;
     if (isLocalVolume(volume)) return this.expand(claim, volume);
     const text = 'waiting for an external controller to expand this PVC';
     this.recorder.event(claim, 'Normal', 'ExternalExpanding', text);

@@ -17,6 +17,7 @@ import { SnapshotCache } from './replicated/snapshot-cache';
 import { SnapshotTaker } from './replicated/snapshot-taker';
 import { SnapshotReconciler } from './replicated/snapshot.reconciler';
 import { VolumeCache } from './replicated/volume-cache';
+import { ReservationReconciler } from './reservation.reconciler';
 import { VolumeBinder } from './volume-binder';
 import { VolumeMetrics } from './volume-metrics';
 import { VolumeReconciler } from './volume.reconciler';
@@ -28,6 +29,7 @@ import { VolumeReconciler } from './volume.reconciler';
     LocalVolumes,
     ClaimReconciler,
     VolumeReconciler,
+    ReservationReconciler,
     DefaultClassReconciler,
     NodeRecordsReconciler,
     EphemeralVolumeReconciler,

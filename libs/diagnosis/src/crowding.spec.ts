@@ -39,10 +39,14 @@ function snapshotOf({ kind = 'StatefulSet', status, template, secondPod, otherNo
   const storage = (claims?.names ?? []).flatMap((name) => [
     {
       kind: 'PersistentVolumeClaim',
-      metadata: { namespace: 'shop', name },
+      metadata: { namespace: 'shop', name, uid: name },
       spec: { volumeName: name, accessModes: [claims?.mode ?? 'ReadWriteOnce'] },
     },
-    { kind: 'PersistentVolume', metadata: { name }, spec: claims?.volume },
+    {
+      kind: 'PersistentVolume',
+      metadata: { name },
+      spec: { ...claims?.volume, claimRef: { namespace: 'shop', name, uid: name } },
+    },
   ]);
   const controller = {
     ...owner,

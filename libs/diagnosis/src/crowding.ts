@@ -1,6 +1,6 @@
 import { groupBy, isConditionTrue, parseQuantity } from '#machinery';
 import { isPodActive, isPodReady, podRequests, requiredNodeAffinity } from '#pods';
-import { isReachableFrom } from '#volumes';
+import { boundVolumeOf, isReachableFrom } from '#volumes';
 import { replicated } from '#volumes/replicated';
 import { type Cause, formatRef, type ObjectRef, refOf } from './cause';
 import { type ClusterView, nameOf, namespaceOf } from './cluster-view';
@@ -81,8 +81,9 @@ function canMount(view: ClusterView, node: Of<'Node'>, pods: readonly Of<'Pod'>[
   const namespace = namespaceOf(pods[0]!);
   const drivers = node.metadata?.annotations?.['csi.volume.kubernetes.io/nodeid'] ?? '';
   return [...groupBy(pods.flatMap(claimsOf), (name) => name)].every(([name, uses]) => {
-    const { volumeName = '', accessModes } = view.find('PersistentVolumeClaim', namespace, name)?.spec ?? {};
-    const volume = view.find('PersistentVolume', '', volumeName);
+    const claim = view.find('PersistentVolumeClaim', namespace, name);
+    const accessModes = claim?.spec?.accessModes;
+    const volume = boundVolumeOf(claim, (volumeName) => view.find('PersistentVolume', '', volumeName));
     if (volume === undefined || volume.spec?.hostPath) return false;
     // The node affinity of a replicated volume matches only its primary, but the volume can follow its pod to any pool.
     if (volume.spec?.csi?.driver === replicated.driver) return uses.length === 1 && drivers.includes(replicated.driver);

@@ -576,16 +576,26 @@ it.each([
     apiVersion: 'v1',
     kind: 'PersistentVolume',
     metadata,
-    spec: { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } },
+    spec: {
+      claimRef: { namespace: 'shop', name: 'data', uid: 'claim' },
+      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
+    },
   };
   const claim = {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
-    metadata: { namespace: 'shop', name: 'data' },
+    metadata: { namespace: 'shop', name: 'data', uid: 'claim' },
     spec: { volumeName: 'pv' },
     status: { phase: 'Bound' },
   };
   expect(idsIn([volume, claim])).toEqual(expected);
+});
+
+it.each(['Pending', 'Lost'])('says that the volume of a claim in the phase %s belongs to another claim', (phase) => {
+  const claimRef = { namespace: 'blog', name: 'data', uid: 'other' };
+  const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'pv' }, spec: { claimRef } };
+  const claim = { metadata: { namespace: 'shop', name: 'data' }, spec: { volumeName: 'pv' }, status: { phase } };
+  expect(idsIn([volume, { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...claim }])).toEqual(['volume-taken']);
 });
 
 it.each([

@@ -115,7 +115,8 @@ export const chinese: Catalogue = {
     },
     'volume-taken': {
       summary: 'PersistentVolume“{name}”已预留给另一个申领 {claim}。',
-      nextStep: '请使用其他卷。若要连同数据重用 Released 状态的卷，请删除其 spec.claimRef。',
+      nextStep:
+        '请使用其他卷。若要连同数据重用 Released 状态的卷，请将其 spec.claimRef 设为仅含此申领的命名空间和名称。',
     },
     'replicated-volume-problem': {
       summary: '复制卷存在问题：{problem}。',

@@ -36,7 +36,7 @@ describe('volumes of the class local-path', () => {
         apiVersion: 'v1',
         kind: 'PersistentVolume',
         metadata: { name: 'pvc-1', annotations: { 'pv.kubernetes.io/provisioned-by': 'nestor.dev/local-path' } },
-        spec: { local: { path: host } },
+        spec: { local: { path: host }, claimRef: { namespace: 'default', name: 'data', uid: claimUid } },
       } as never,
       {
         apiVersion: 'v1',

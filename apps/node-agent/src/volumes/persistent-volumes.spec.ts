@@ -30,12 +30,13 @@ describe('volumes of claims', () => {
 
   /** A claim `data` that is bound to a volume. */
   const addVolume = (spec: PersistentVolume['spec'], claim: PersistentVolumeClaim = {}): void => {
+    const claimRef = { namespace: 'default', name: claim.metadata?.name ?? 'data', uid: 'claim' };
     cluster.add(
-      { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'disk' }, spec } as never,
+      { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'disk' }, spec: { claimRef, ...spec } } as never,
       {
         apiVersion: 'v1',
         kind: 'PersistentVolumeClaim',
-        metadata: { namespace: 'default', name: 'data', ...claim.metadata },
+        metadata: { ...claimRef, ...claim.metadata },
         spec: { volumeName: 'disk', volumeMode: spec?.volumeMode },
         status: { phase: 'Bound' },
       } as never,
@@ -63,6 +64,11 @@ describe('volumes of claims', () => {
     await expect(setUp('b')).rejects.toThrow(refusal);
     await volumes.release('a');
     expect(await setUp('b')).toEqual({ hostPath: root, isReadOnly: false, isStatic: true });
+  });
+
+  it("refuses a volume that names another claim, although the claim's phase is still Bound", async () => {
+    addVolume({ hostPath: { path: root }, claimRef: { namespace: 'default', name: 'data', uid: 'other' } });
+    await expect(setUp('a')).rejects.toThrow('PV disk is not bound to PVC default/data');
   });
 
   it('removes the emptyDir of a pod that has ended', async () => {

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
 import { controllerOf, type DeepReadonly, findCondition, ignoring } from '#machinery';
-import { areWritersStopped, claimIdentity, isClaimOf, localPath, volumeAnnotations } from '#volumes';
+import { areBound, areWritersStopped, claimIdentity, isClaimOf, localPath, volumeAnnotations } from '#volumes';
 import { containersOf, hasStarted, isCriticalPod, type PodObject } from '../pod-model/pod-containers';
 import { persistentCsiVolume } from './csi/volume-request';
 import { reserveVolume } from './exclusive-use';
@@ -37,6 +37,8 @@ export function persistentVolumeClaim(services: VolumeServices): VolumePlugin {
       checkVolumeMode(context, claim);
       checkDiskUsage(context, claim);
       const volume = await services.client.get(resources.persistentVolumes, { namespace: '', name });
+      // The claim's phase is outdated until the volume controller has noticed that the volume has another claim.
+      if (!areBound(claim, volume)) throw new Error(`PV ${name} is not bound to PVC ${namespace}/${claimName}`);
       const modes = volume.spec?.accessModes ?? [];
       if (modes.length === 1 && modes[0] === 'ReadWriteOncePod') await reserveVolume(context.podDirectory, name);
       const mounted = await mountVolume(context, services, claim, volume);

@@ -2,6 +2,7 @@ import { Injectable } from '@nestjs/common';
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
 import { InjectLister, type Lister } from '#controller';
 import { formatBytes, type Stored } from '#machinery';
+import { boundVolumeOf } from '#volumes';
 import { holdersOf, replicated, type ReplicatedVolume, volumeSnapshots, type VolumeSpec } from '#volumes/replicated';
 import { findNamed, handleOf, isBound, SnapshotCache } from './snapshot-cache';
 import { VolumeCache } from './volume-cache';
@@ -35,13 +36,9 @@ export class CloneSources {
   }
 
   private findClaim(namespace: string, name: string, snapshot: string | undefined, bytes: number): Origin {
-    const original = this.claims.get(namespace, name);
-    const volume = this.cache.get(original?.spec?.volumeName ?? '');
-    if (
-      volume === undefined ||
-      this.volumes.get('', volume.metadata.name)?.spec?.claimRef?.uid !== original?.metadata.uid
-    )
-      throw new Error(`the claim ${name} is not bound to a replicated volume`);
+    const persistent = boundVolumeOf(this.claims.get(namespace, name), (wanted) => this.volumes.get('', wanted));
+    const volume = persistent && this.cache.get(persistent.metadata.name);
+    if (volume === undefined) throw new Error(`the claim ${name} is not bound to a replicated volume`);
     if (bytes < volume.spec.bytes)
       throw new Error(`the request is smaller than the ${formatBytes(volume.spec.bytes)} of the claim ${name}`);
     if (snapshot === undefined) return { source: { volume: volume.metadata.name }, nodes: [volume.spec.primary] };

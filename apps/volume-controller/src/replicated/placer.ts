@@ -51,9 +51,10 @@ export class VolumePlacer {
         isReleased: claim === undefined ? true : undefined,
         ...(claim && { claim: keyOf(claim) }),
       };
+      const annotated = withClaimTime(volume, claim?.metadata.creationTimestamp);
       // An empty source is a request too.
-      if (deepEqualSemantic(spec, volume.spec) && spec.source === volume.spec.source) continue;
-      await this.cache.write(volume, spec);
+      if (annotated === volume && deepEqualSemantic(spec, volume.spec) && spec.source === volume.spec.source) continue;
+      await this.cache.write(annotated, spec);
       if (spec.generation !== volume.spec.generation) this.announceMove(volume, spec);
     }
   }
@@ -155,4 +156,12 @@ export class VolumePlacer {
       `${text}. Writes after ${until} may be only on ${spec.primary}`,
     );
   }
+}
+
+/** Returns the same object if it needs no change. A volume whose claim is gone keeps the time of that claim. */
+function withClaimTime(volume: ReplicatedVolume, createdAt: string | undefined): ReplicatedVolume {
+  const { annotations } = volume.metadata;
+  if (createdAt === undefined || annotations?.[replicated.claimedAtAnnotation] === createdAt) return volume;
+  const metadata = { ...volume.metadata, annotations: { ...annotations, [replicated.claimedAtAnnotation]: createdAt } };
+  return { ...volume, metadata };
 }

@@ -22,6 +22,7 @@ import {
   parseQuantity,
   type Stored,
 } from '#machinery';
+import { boundVolumeOf } from '#volumes';
 import {
   replicated,
   snapshotApi,
@@ -141,11 +142,10 @@ export class SnapshotBinder {
     return (content?.spec.driver ?? named?.driver ?? this.sourceOf(snapshot)?.driver) === replicated.driver;
   }
 
-  /** Anybody can name a volume in a claim, so the volume must name the claim too. */
   private sourceOf({ metadata, spec }: Snapshot): { claim: Claim; driver: string; volumeHandle: string } | undefined {
     const claim = this.claims.get(metadata.namespace ?? '', spec.source.persistentVolumeClaimName ?? '');
-    const { claimRef, csi } = this.persistentVolumes.get('', claim?.spec?.volumeName ?? '')?.spec ?? {};
-    if (claim?.status?.phase !== 'Bound' || claimRef?.uid !== claim.metadata.uid || csi === undefined) return undefined;
+    const csi = boundVolumeOf(claim, (name) => this.persistentVolumes.get('', name))?.spec?.csi;
+    if (claim?.status?.phase !== 'Bound' || csi === undefined) return undefined;
     return { claim, driver: csi.driver, volumeHandle: csi.volumeHandle };
   }
 

@@ -56,27 +56,30 @@ describe('the VolumeSnapshot API', () => {
   }
 
   beforeEach(async () => {
-    const persistent = newPersistentVolume('v', { claimRef: { uid: 'claim' } }, {});
+    const metadata = { namespace: 'shop', name: 'data', uid: 'claim' };
+    const persistent = newPersistentVolume('v', { claimRef: metadata }, {});
     cluster = new FakeCluster().add(
       { apiVersion: 'storage.k8s.io/v1', kind: 'CSIDriver', metadata: { name: driver } },
       { apiVersion: 'v1', kind: 'PersistentVolume', ...persistent },
     );
     const bound = { spec: { volumeName: 'v' }, status: { phase: 'Bound' } };
-    const metadata = { namespace: 'shop', name: 'data', uid: 'claim' };
     cluster.add({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, ...bound });
     const { client, clock, informers } = cluster;
     await client.create(replicatedVolumes, newReplicatedVolume(persistent, { claim: 'shop/data', primary: 'a' }));
     const claims = informers.informer(resources.persistentVolumeClaims);
     const nodes = informers.informer(resources.nodes).lister;
-    const volumes = new VolumeCache(client, clock, nodes, informers.informer(resources.pods), claims);
+    const persistentVolumes = informers.informer(resources.persistentVolumes).lister;
+    const volumes = new VolumeCache(
+      client,
+      clock,
+      nodes,
+      informers.informer(resources.pods),
+      claims,
+      persistentVolumes,
+    );
     await volumes.open({ mapped: (resource: never) => informers.informer(resource) } as never, '');
     const snapshots = new SnapshotCache();
-    sources = new CloneSources(
-      volumes,
-      snapshots,
-      informers.informer(resources.persistentVolumes).lister,
-      claims.lister,
-    );
+    sources = new CloneSources(volumes, snapshots, persistentVolumes, claims.lister);
     const providers = [[VolumeCache, volumes] as const, [SnapshotCache, snapshots] as const];
     run = startReconciler(cluster, SnapshotReconciler, { providers });
     await settle();

@@ -1,5 +1,5 @@
 import { Injectable } from '@nestjs/common';
-import { type Node, type PersistentVolumeClaim, type Pod, resources } from '#api';
+import { type Node, type PersistentVolume, type PersistentVolumeClaim, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
   type Informer,
@@ -18,11 +18,12 @@ import {
   groupBy,
   isConditionTrue,
   keyOf,
+  parseKey,
   type Stored,
   getOrCreate,
 } from '#machinery';
 import { isPodTerminal, requiredNodeAffinity, spreadingTaint, untoleratedTaint } from '#pods';
-import { claimNameOf } from '#volumes';
+import { areBound, claimNameOf } from '#volumes';
 import {
   freeBytesIn,
   type Machine,
@@ -61,6 +62,7 @@ export class VolumeCache {
     @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
     @InjectInformer(resources.pods) private readonly pods: Informer<Pod>,
     @InjectInformer(resources.persistentVolumeClaims) private readonly claims: Informer<PersistentVolumeClaim>,
+    @InjectLister(resources.persistentVolumes) private readonly persistentVolumes: Lister<PersistentVolume>,
     @InjectConfig() private readonly config: { readonly lineage?: string } = {},
   ) {}
 
@@ -132,7 +134,10 @@ export class VolumeCache {
 
   /** Anybody can name a volume in a claim, so only the bound one counts. */
   claimOf({ metadata }: ReplicatedVolume): Stored<PersistentVolumeClaim> | undefined {
-    return this.claims.lister.byIndex(BY_VOLUME, metadata.name).find(({ status }) => status?.phase === 'Bound');
+    const persistent = this.persistentVolumes.get('', metadata.name);
+    return this.claims.lister
+      .byIndex(BY_VOLUME, metadata.name)
+      .find((claim) => claim.status?.phase === 'Bound' && areBound(claim, persistent));
   }
 
   /** The pods of the claim that have not ended. */
@@ -142,12 +147,13 @@ export class VolumeCache {
       : this.pods.lister.byIndex(BY_CLAIM, keyOf(claim)).filter((pod) => !isPodTerminal(pod));
   }
 
-  /** Volumes that pods use together. Volumes without pods stay in their last group. */
+  /** Volumes that pods use together. Volumes without pods stay in their last group, unless one has gone to another namespace. */
   groups(): ReplicatedVolume[][] {
     const volumes = this.list().filter(({ spec }) => !spec.isDeleted);
     const links = volumes.flatMap((volume) => {
       const pods = this.podsOf(this.claimOf(volume)).map(({ metadata }) => metadata.uid);
-      return (pods.length > 0 ? pods : [volume.spec.group.join()]).map((link) => ({ link, volume }));
+      const lastGroup = `${parseKey(volume.spec.claim).namespace}/${volume.spec.group.join()}`;
+      return (pods.length > 0 ? pods : [lastGroup]).map((link) => ({ link, volume }));
     });
     const groups = new Map(volumes.map((volume) => [volume, [volume]]));
     for (const linked of groupBy(links, ({ link }) => link).values()) {

@@ -1,6 +1,14 @@
 import { appendTo, findCondition } from '#machinery';
 import { isPodTerminal } from '#pods';
-import { areWritersStopped, claimNameOf, isReachableFrom, localPath, volumeAnnotations } from '#volumes';
+import {
+  areWritersStopped,
+  boundVolumeOf,
+  claimNameOf,
+  isReachableFrom,
+  isVolumeOf,
+  localPath,
+  volumeAnnotations,
+} from '#volumes';
 import { replicated } from '#volumes/replicated';
 import { refOf } from '../cause';
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
@@ -88,8 +96,8 @@ export function stoppedClaimOf(view: ClusterView, pod: Of<'Pod'>): Claim | undef
     .find((claim) => areWritersStopped(findCondition(claim?.status, localPath.condition)?.reason));
 }
 
-function strandedProblem(view: ClusterView, { spec }: Claim): Problem | undefined {
-  const volume = view.find('PersistentVolume', '', spec?.volumeName ?? '');
+function strandedProblem(view: ClusterView, claim: Claim): Problem | undefined {
+  const volume = boundVolumeOf(claim, (name) => view.find('PersistentVolume', '', name));
   if (volume?.metadata?.annotations?.[volumeAnnotations.provisionedBy] !== localPath.provisioner) return undefined;
   const [node] = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values ?? [];
   const isStranded =
@@ -101,12 +109,13 @@ function strandedProblem(view: ClusterView, { spec }: Claim): Problem | undefine
 
 function namedVolumeProblem(view: ClusterView, claim: Claim, name: string): Problem | undefined {
   const field = ['spec', 'volumeName'];
+  const volume = view.find('PersistentVolume', '', name);
+  const owner = volume?.spec?.claimRef;
+  if (volume !== undefined && owner !== undefined && !isVolumeOf(volume, claim))
+    return problem('volume-taken', { name, claim: `${owner.namespace}/${owner.name}` }, { field });
   if (claim.status?.phase === 'Lost' || view.isMissing('PersistentVolume', '', name)) {
     return problem('volume-missing', { name }, { field, ...hintsFor(view, 'PersistentVolume', '', name) });
   }
-  const owner = view.find('PersistentVolume', '', name)?.spec?.claimRef;
-  if (owner?.uid && owner.uid !== claim.metadata?.uid)
-    return problem('volume-taken', { name, claim: `${owner.namespace}/${owner.name}` }, { field });
   return unmatchedProblem(view, claim);
 }
 

@@ -133,7 +133,8 @@ export const englishCauses = {
   },
   'volume-taken': {
     summary: 'PersistentVolume "{name}" is reserved for another claim, {claim}.',
-    nextStep: 'Use another volume. To reuse a Released volume with its data, remove its spec.claimRef.',
+    nextStep:
+      'Use another volume. To reuse a Released volume with its data, set its spec.claimRef to only the namespace and name of this claim.',
   },
   'replicated-volume-problem': {
     summary: 'The replicated volume has a problem: {problem}.',

@@ -10,6 +10,8 @@ export const replicated = {
   fencedLabel: 'volumes.nestor.dev/fenced',
   /** Annotation of a claim with a `dataSource`: the snapshot of that claim to start from. */
   snapshotAnnotation: 'volumes.nestor.dev/snapshot',
+  /** Annotation of a ReplicatedVolume: when its last claim was created. It tells namespaces of the same name apart. */
+  claimedAtAnnotation: 'volumes.nestor.dev/claimed-at',
   /** Condition of a claim whose volume has a problem. Tenants cannot read the volume itself. */
   claimCondition: 'volumes.nestor.dev/Problem',
   /** Separates the problem from the advice in the message of that condition. */

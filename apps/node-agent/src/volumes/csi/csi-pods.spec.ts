@@ -18,7 +18,7 @@ test('a pod waits without events for its volume to be attached, and starts as so
   const harness = await new AgentHarness().start({ dataDir, usesHostFilesystem: true });
   const { cluster } = harness;
   while (cluster.get(resources.csiNodes, 'n1') === undefined) await harness.run(0);
-  const data = { namespace: 'default', name: 'data' };
+  const data = { namespace: 'default', name: 'data', uid: 'claim' };
   const claim = { kind: 'PersistentVolumeClaim', spec: { volumeName: 'pv' }, status: { phase: 'Bound' } };
   cluster.add(
     {

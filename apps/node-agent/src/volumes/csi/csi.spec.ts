@@ -37,6 +37,7 @@ describe('CSI', () => {
     metadata: { name: 'pv' },
     spec: {
       accessModes: ['ReadWriteOnce'],
+      claimRef: { namespace: 'default', name: 'data', uid: 'claim' },
       csi: { driver: name, volumeHandle: 'disk-1', volumeAttributes: { size: 'big' } },
     },
   };
@@ -48,7 +49,7 @@ describe('CSI', () => {
     cluster = new FakeCluster().add(node('n1').uid('node-uid'), volume, {
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
-      metadata: { namespace: 'default', name: 'data' },
+      metadata: { namespace: 'default', name: 'data', uid: 'claim' },
       spec: { volumeName: 'pv' },
       status: { phase: 'Bound' },
     } as never);

@@ -33,8 +33,11 @@ const plugin = nodeRestriction({
   node: (name) => (name === 'a' ? { metadata: { name, uid: 'node-uid' } } : undefined),
   nodes: () => [{ metadata: { name: 'b', annotations: keyOfB } }],
   isServer: (name) => name === 'b',
-  claim: () => ({ spec: { volumeName: 'volume' } }),
-  volume: () => ({ spec: { csi: { driver: 'driver', volumeHandle: 'h' } } }),
+  claim: () => ({ metadata: { uid: 'claim' }, spec: { volumeName: 'volume' } }),
+  volume: () => ({
+    metadata: { name: 'volume' },
+    spec: { claimRef: { uid: 'claim' }, csi: { driver: 'driver', volumeHandle: 'h' } },
+  }),
   csiDriver: () => ({ spec: { tokenRequests: [{ audience: 'storage' }] } }),
   authorizer: {
     authorize: ({ verb, resource }) => ({

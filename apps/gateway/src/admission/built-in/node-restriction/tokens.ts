@@ -6,6 +6,7 @@ import {
   type Pod,
 } from '#api';
 import { type DeepReadonly, goQuote, notFound } from '#machinery';
+import { boundVolumeOf } from '#volumes';
 import { type Authorizer, resourceAttributes } from '../../../auth/authz/attributes';
 import { type AdmissionRequest, refusal } from '../../admission';
 
@@ -53,8 +54,8 @@ function usesAudience(pod: DeepReadonly<Pod>, audience: string, lookup: TokenLoo
     driver !== undefined &&
     (lookup.csiDriver(driver)?.spec?.tokenRequests ?? []).some((wanted) => (wanted.audience ?? '') === audience);
   const claimWants = (claim: string): boolean => {
-    const volume = lookup.claim(namespace, claim)?.spec?.volumeName ?? '';
-    return volume !== '' && driverWants(lookup.volume(volume)?.spec?.csi?.driver);
+    const volume = boundVolumeOf(lookup.claim(namespace, claim), (name) => lookup.volume(name));
+    return driverWants(volume?.spec?.csi?.driver);
   };
   return (pod.spec?.volumes ?? []).some(
     ({ name, projected, csi, ephemeral, persistentVolumeClaim }) =>
