@@ -125,6 +125,8 @@ export interface UnclaimedData {
   readonly deletedAt?: string;
   /** Of its ReplicatedVolume. */
   readonly createdAt?: string;
+  /** A time at which the namespace of `claim` existed, if the volume has a record of that. */
+  readonly claimedAt?: string;
   /** It was in use at this time or later, in milliseconds; 0 if that is unknown. */
   readonly usedAt: number;
 }

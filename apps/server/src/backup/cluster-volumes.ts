@@ -1,9 +1,9 @@
 import { type PersistentVolume, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { asAdministrator, type ServerAddress } from '#cluster';
-import { type DeepReadonly, formatBytes, UserError } from '#machinery';
+import { type DeepReadonly, formatBytes, groupBy, UserError } from '#machinery';
 import { type BackupManifest } from '#snapshot';
-import { localPath, volumeAnnotations } from '#volumes';
+import { areBound, localPath, volumeAnnotations } from '#volumes';
 import { freeBytesIn, replicated } from '#volumes/replicated';
 import { type LocalServer } from '../machine/local-server';
 import { listPools, listReplicatedVolumes } from '../volume-objects/list-objects';
@@ -17,15 +17,19 @@ export type ClusterVolume = BackupManifest['volumes'][number] & {
 export function listClusterVolumes({ directory }: Pick<LocalServer, 'directory'>): Promise<ClusterVolume[]> {
   return asAdministrator({ dataDir: directory.root }, async (client) => {
     const { items } = await client.list(resources.persistentVolumes);
+    const claims = items.length === 0 ? [] : (await client.list(resources.persistentVolumeClaims)).items;
+    const claimsByVolume = groupBy(claims, ({ spec }) => spec?.volumeName);
     const all = items.some(({ spec }) => spec?.csi?.driver === replicated.driver)
       ? await listReplicatedVolumes(client)
       : [];
     const primaries = new Map(all.map(({ metadata, spec }) => [metadata.name, spec.primary]));
     return items.flatMap((volume) => {
       const node = primaries.get(volume.metadata?.name ?? '');
-      return node === undefined
-        ? (localVolumeOf(volume) ?? [])
-        : { ...describeVolume(volume, node), isReplicated: true };
+      const described =
+        node === undefined ? localVolumeOf(volume) : { ...describeVolume(volume, node), isReplicated: true };
+      if (described === undefined) return [];
+      const isBound = claimsByVolume.get(described.name)?.some((claim) => areBound(claim, volume)) ?? false;
+      return { ...described, isBound };
     });
   });
 }
@@ -54,14 +58,13 @@ export async function checkPoolRoom(client: ObjectClient, node: string, needed: 
     );
 }
 
-function describeVolume({ metadata, spec, status }: DeepReadonly<PersistentVolume>, node: string): ClusterVolume {
+function describeVolume({ metadata, spec }: DeepReadonly<PersistentVolume>, node: string): ClusterVolume {
   return {
     name: metadata?.name ?? '',
     node,
     claim: spec?.claimRef && `${spec.claimRef.namespace}/${spec.claimRef.name}`,
     path: spec?.local?.path ?? '',
     createdAt: metadata?.creationTimestamp,
-    isBound: status?.phase === 'Bound',
   };
 }
 

@@ -43,7 +43,10 @@ export async function exportVolumes(
   await writeAll(write, [...packNodeFolders(source.node), ...all.flatMap(packVolumeRecord)]);
   for (const { name, directory } of all.filter(({ exists }) => !exists))
     report.problems.push(`the directory ${directory} is missing${describeRelease(listed.get(name)!)}`);
-  const present = all.filter(({ exists }) => exists).map(({ name }) => ({ name, claim: listed.get(name)?.claim }));
+  // A released volume still has the name of its former claim. The pods and hooks of a later claim of that name are not its own.
+  const claimOf = (name: string): string | undefined =>
+    listed.get(name)?.isBound === false ? undefined : listed.get(name)?.claim;
+  const present = all.filter(({ exists }) => exists).map(({ name }) => ({ name, claim: claimOf(name) }));
   for (const { pods, volumes } of groupVolumes(present, running)) {
     const mayPause = pods.every(({ metadata }) => metadata?.annotations?.[pauseAnnotation] !== 'false');
     let [isCopied, hasWritten] = [false, false];

@@ -1,4 +1,4 @@
-import { type PersistentVolume, type PersistentVolumeClaim, type Pod, resources } from '#api';
+import { type PersistentVolumeClaim, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
   type DeepReadonly,
@@ -21,6 +21,7 @@ import {
   volumeAnnotations,
 } from '#volumes';
 import { type ReplicatedVolume, replicatedVolumes, wellFormed } from '#volumes/replicated';
+import { readBoundVolume } from '../volume-objects/bound-volumes';
 
 export type Claim = DeepReadonly<PersistentVolumeClaim>;
 
@@ -35,7 +36,8 @@ export async function readClaim(
   const claim = await findClaim(client, key);
   if (claim === undefined)
     throw new UserError(`there is no claim ${key.namespace}/${key.name}; nestor volume list prints the claims`);
-  const volume = claim.status?.phase === 'Bound' ? await findVolume(client, claim.spec?.volumeName ?? '') : undefined;
+  const name = (await readBoundVolume(client, claim))?.metadata?.name;
+  const volume = name === undefined ? undefined : await findVolume(client, name);
   if (volume === undefined)
     throw new UserError(`the claim ${key.namespace}/${key.name} is not bound to a replicated volume`);
   return { claim, volume };
@@ -114,13 +116,6 @@ export function createBoundClaim(client: ObjectClient, claim: Claim): Promise<vo
       : await client.create(resources.persistentVolumeClaims, claim).then(() => undefined, errorMessage);
     return `${refusal ?? `the claim is not bound to ${volume}`}; correct that, and run this command again`;
   });
-}
-
-export function findPersistentVolume(
-  client: ObjectClient,
-  name: string,
-): Promise<DeepReadonly<PersistentVolume> | undefined> {
-  return ignoring(client.get(resources.persistentVolumes, { namespace: '', name }), 'NotFound');
 }
 
 /** Asks a node agent to change a local volume, and returns the node's records afterwards. Fails with a UserError. */

@@ -13,7 +13,7 @@ import {
 import { isPodTerminal } from '#pods';
 import { missingSnapshots, type Move, type ReplicatedVolume, replicatedVolumes } from '#volumes/replicated';
 import { listReplicatedVolumes } from '../volume-objects/list-objects';
-import { findVolume, listClaimUsers, readClaim, readReadiness, waitUntil } from './cluster-volumes';
+import { findClaim, findVolume, listClaimUsers, readClaim, readReadiness, waitUntil } from './cluster-volumes';
 
 // Promotions and rollbacks collect the same facts, and both are applied as a request to the volume controller.
 
@@ -36,9 +36,12 @@ export interface MovePlan {
 /** Includes the election of another controller, if a lost machine had the leader. */
 const SWITCH_MS = 90_000;
 
-/** `key` names a claim, or a volume that has no claim. Fails with a UserError. */
+/**
+ * `key` names a claim, or a volume that has no claim. The claim comes first, because any user can give a claim the name of a volume.
+ * @throws UserError
+ */
 export async function readVolume(client: ObjectClient, key: ObjectKey): Promise<ReplicatedVolume> {
-  const released = await findVolume(client, key.name);
+  const released = (await findClaim(client, key)) === undefined ? await findVolume(client, key.name) : undefined;
   return released?.spec.isReleased ? released : (await readClaim(client, key)).volume;
 }
 

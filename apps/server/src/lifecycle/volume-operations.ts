@@ -136,7 +136,8 @@ export class VolumeOperations {
     return asAdministrator(this.cluster, async (client) => {
       const plan = planAdoption(await collectAdoption(client, request));
       if ('refusal' in plan) throw new UserError(plan.refusal);
-      if (!(await this.mayApply(plan.lines, plan.replaces && 'Replace the claim?', options))) return;
+      const question = plan.heir ? `Give this data to the team ${plan.heir}?` : plan.replaces && 'Replace the claim?';
+      if (!(await this.mayApply(plan.lines, question, options))) return;
       await applyAdoption(client, plan);
       this.dialog.say(`The claim ${plan.claim} has the volume ${plan.data.volume} now.`);
     });

@@ -45,6 +45,10 @@ describe("a namespace's view", () => {
     ['a volume that its claim has given up', { state: 'released', deletedAt: undefined, createdAt: after }, true],
     ['a claim of a namespace with a longer name', { claim: 'shop-2/db' }, false],
     ['data without a claim', { claim: undefined }, false],
+    ['a replicated claim of an earlier namespace whose deletion was noted late', { createdAt: before }, false],
+    ['an older volume that one of its claims has had', { createdAt: before, claimedAt: after }, true],
+    ['its unfinished undelete', { state: 'adopting', kind: 'local', claimedAt: after }, true],
+    ['the unfinished undelete of an earlier namespace', { state: 'adopting', claimedAt: before }, false],
     ['a claim of an earlier namespace', { deletedAt: before }, false],
     ['a local claim of an earlier namespace whose deletion was noted late', { kind: 'local' }, false],
     [

@@ -3,7 +3,7 @@ import { freeBytesIn, storageBytes, summarizeVolumes, type VolumeSummary } from 
 import { type DisksReport } from '../disks/disks.controller';
 import { type Observations } from '../health/observations';
 import { listSnapshots } from '../lifecycle/claim-snapshots';
-import { type ClaimFacts, whyBlocked } from '../unclaimed/unclaimed-data';
+import { type ClaimFacts, claimTimeOf, whyBlocked } from '../unclaimed/unclaimed-data';
 
 /** By the name of the machine. */
 export type DiskReports = ReadonlyMap<string, DisksReport>;
@@ -60,6 +60,7 @@ export function describeVolumes(facts: ClaimFacts, reports: DiskReports, now: nu
     if (object !== undefined)
       return summarizeVolumes([object], isReady, now).map((summary) => ({
         ...summary,
+        claim: name,
         kind: 'replicated',
         isPrimaryReady: isReady(summary.primary),
         snapshots: listSnapshots(object),
@@ -83,11 +84,8 @@ function findSizeProblem({ bytes, usedBytes = 0 }: VolumeSummary, request?: stri
 }
 
 /** Whether the members of a namespace may see data without a claim, and bring it back. */
-export function isOwnData({ claim, kind, state, createdAt, deletedAt, usedAt }: UnclaimedData, scope: Scope): boolean {
-  if (!claim?.startsWith(`${scope.namespace}/`)) return false;
-  // A node that was down notes the deletion of a local volume late.
-  const existedAt = kind === 'local' ? usedAt : Date.parse(deletedAt ?? createdAt ?? '');
-  return state === 'adopting' || existedAt >= scope.since;
+export function isOwnData(data: UnclaimedData, scope: Scope): boolean {
+  return data.claim?.startsWith(`${scope.namespace}/`) === true && claimTimeOf(data) >= scope.since;
 }
 
 /** Leaves out places, sizes, and all that concerns other namespaces. */

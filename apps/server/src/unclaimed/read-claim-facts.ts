@@ -1,7 +1,7 @@
 import { type Node, type PersistentVolumeClaim, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type DeepReadonly, findCondition, formatKey, isConditionTrue, keyOf } from '#machinery';
-import { claimIdentity, localPath, reportedRecords } from '#volumes';
+import { boundVolumeOf, claimIdentity, localPath, reportedRecords } from '#volumes';
 import { listPools, listReplicatedVolumes } from '../volume-objects/list-objects';
 import { type ClaimFacts } from './unclaimed-data';
 
@@ -14,6 +14,8 @@ export interface AdoptionRecord {
   /** The pods without a controller, which are created again. */
   readonly pods: readonly DeepReadonly<Pod>[];
   readonly reclaimPolicy: string;
+  /** Tells the claim's namespace from a later one of the same name. Version 0.3.0 has not recorded it. */
+  readonly namespaceCreatedAt?: string;
 }
 
 export function parseAdoption(annotations: Readonly<Record<string, string>> = {}): AdoptionRecord | undefined {
@@ -34,13 +36,14 @@ export async function readClaimFacts(
     listReplicatedVolumes(client, true),
   ]);
   const nameOf = ({ metadata }: DeepReadonly<Pick<Node, 'metadata'>>): string => metadata?.name ?? '';
+  const volumesByName = new Map(volumes.items.map((volume) => [nameOf(volume), volume]));
   return {
     readyNodes: nodes.filter(({ status }) => isConditionTrue(status, 'Ready')).map(nameOf),
     claims: claims.items.map((claim) => ({
       ...claimIdentity(claim),
       size: claim.spec?.resources?.requests?.storage,
       diskUsage: findCondition(claim.status, localPath.condition),
-      volume: claim.status?.phase === 'Pending' ? undefined : claim.spec?.volumeName,
+      volume: boundVolumeOf(claim, (name) => volumesByName.get(name))?.metadata?.name,
     })),
     persistentVolumes: volumes.items.map(({ metadata = {}, spec: { claimRef } = {}, status }) => {
       const adoption = parseAdoption(metadata.annotations);
@@ -49,6 +52,7 @@ export async function readClaimFacts(
         claim: claimRef && formatKey(claimRef.namespace ?? '', claimRef.name ?? ''),
         isBound: status?.phase === 'Bound',
         adoptedAs: adoption && keyOf(adoption.claim),
+        adoptingNamespaceCreatedAt: adoption?.namespaceCreatedAt,
       };
     }),
     replicatedVolumes,

@@ -1,13 +1,19 @@
 import { groupBy } from '#machinery';
 import { type UnclaimedData } from '#servers-api';
 import { type ClaimIdentity, type LocalRecords, whySuperseded } from '#volumes';
-import { migratedPrefix, parseSnapshot, type ReplicatedVolume, type UnknownCopy } from '#volumes/replicated';
+import {
+  migratedPrefix,
+  parseSnapshot,
+  replicated,
+  type ReplicatedVolume,
+  type UnknownCopy,
+} from '#volumes/replicated';
 
 export interface ClaimFact extends ClaimIdentity {
   readonly size?: string;
   /** The condition `localPath.condition`. */
   readonly diskUsage?: { readonly reason?: string; readonly message?: string };
-  /** Absent while the claim has no volume. */
+  /** The volume that is bound to it. Absent if the claim only names one. */
   readonly volume?: string;
 }
 
@@ -18,6 +24,8 @@ export interface PersistentVolumeFact {
   readonly isBound: boolean;
   /** The claim to which an unfinished `nestor volume adopt` gives it. */
   readonly adoptedAs?: string;
+  /** When the namespace of that claim was created. */
+  readonly adoptingNamespaceCreatedAt?: string;
 }
 
 /** What the store says about claims, and what the disks say about their data. */
@@ -38,10 +46,20 @@ export function findUnclaimedData(facts: ClaimFacts): UnclaimedData[] {
   const volumes = new Map(facts.persistentVolumes.map((volume) => [volume.name, volume]));
   return [...findLocal(facts, volumes), ...findReplicated(facts, volumes), ...findUnknownCopies(facts)]
     .map((data): UnclaimedData => {
-      const claim = volumes.get(data.volume)?.adoptedAs;
-      return claim === undefined ? data : { ...data, state: 'adopting', claim };
+      const { adoptedAs: claim, adoptingNamespaceCreatedAt: claimedAt = data.claimedAt } =
+        volumes.get(data.volume) ?? {};
+      return claim === undefined ? data : { ...data, state: 'adopting', claim, claimedAt };
     })
     .sort((a, b) => b.usedAt - a.usedAt || a.volume.localeCompare(b.volume));
+}
+
+/**
+ * A time at which the namespace of the data's claim existed, in milliseconds. A namespace of that name which is younger is another one.
+ * The time of a deletion is the last resort, because a node or a controller can note it after the name has a new owner.
+ */
+export function claimTimeOf({ kind, claimedAt, createdAt, deletedAt, usedAt }: UnclaimedData): number {
+  if (claimedAt === undefined && kind === 'local') return usedAt;
+  return Date.parse(claimedAt ?? createdAt ?? deletedAt ?? '');
 }
 
 /** Why the node of the claim's local volume starts no pod with it. */
@@ -54,7 +72,7 @@ export function whyBlocked(claim: ClaimFact, { localRecords }: ClaimFacts): stri
 type Volumes = ReadonlyMap<string, PersistentVolumeFact>;
 
 function findLocal(facts: ClaimFacts, volumes: Volumes): UnclaimedData[] {
-  const claims = new Map(facts.claims.map((claim) => [claim.name, claim]));
+  const claims = new Map(facts.claims.map((claim) => [claim.volume, claim]));
   const replicatedNames = new Set(facts.replicatedVolumes.map(({ metadata }) => metadata.name));
   return Object.entries(facts.localRecords).flatMap(([node, records]) =>
     Object.entries(records).flatMap(([volume, { claim, size, deletedAt }]): UnclaimedData[] => {
@@ -63,7 +81,7 @@ function findLocal(facts: ClaimFacts, volumes: Volumes): UnclaimedData[] {
       const persistent = volumes.get(volume);
       const usedAt = Date.parse(claim?.createdAt ?? '') || 0;
       const data = { volume, kind: 'local', nodes: [node], size, deletedAt, usedAt } as const;
-      const bound = persistent?.isBound ? claims.get(persistent.claim ?? '') : undefined;
+      const bound = persistent?.isBound ? claims.get(volume) : undefined;
       if (bound !== undefined) {
         const isUsable = persistent?.adoptedAs === undefined && whySuperseded(volume, bound, records) === undefined;
         return isUsable ? [] : [{ ...data, state: 'superseded', claim: bound.name }];
@@ -95,7 +113,9 @@ function findReplicated({ replicatedVolumes, readyNodes }: ClaimFacts, volumes: 
       latestOf(Object.values(status.copies).flatMap(({ snapshot, history = [] }) => snapshot ?? history)),
     ];
     const createdAt = metadata.creationTimestamp;
-    return [{ volume: metadata.name, kind: 'replicated', state, claim, nodes, size, createdAt, deletedAt, usedAt }];
+    const claimedAt = metadata.annotations?.[replicated.claimedAtAnnotation];
+    const times = { createdAt, claimedAt, deletedAt, usedAt };
+    return [{ volume: metadata.name, kind: 'replicated', state, claim, nodes, size, ...times }];
   });
 }
 

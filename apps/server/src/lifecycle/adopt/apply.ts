@@ -6,6 +6,7 @@ import { controllerOf, type DeepReadonly, ignoring, type ObjectKey, objectKey, p
 import { isPodTerminal } from '#pods';
 import { localPath, volumeAnnotations } from '#volumes';
 import { newPersistentVolume, parsePolicy, replicated, replicatedVolumes } from '#volumes/replicated';
+import { findPersistentVolume, readReservation } from '../../volume-objects/bound-volumes';
 import { checkClaimQuotas } from '../../volume-objects/claim-quotas';
 import { listReplicatedVolumes } from '../../volume-objects/list-objects';
 import { adoptionAnnotation, type AdoptionRecord, parseAdoption } from '../../unclaimed/read-claim-facts';
@@ -14,7 +15,6 @@ import {
   createBoundClaim,
   deleteClaim,
   findClaim,
-  findPersistentVolume,
   findVolume,
   listClaimUsers,
   readReadiness,
@@ -88,7 +88,13 @@ class LocalClusterAdoption {
     });
     const bare = (await this.listPods()).filter((pod) => controllerOf(pod) === undefined && !isPodTerminal(pod));
     const pods = old === undefined ? [] : bare.filter((pod) => !pod.metadata?.deletionTimestamp).map(manifestOf);
-    const record: AdoptionRecord = { claim, pods, reclaimPolicy: storageClass.reclaimPolicy ?? 'Delete' };
+    const namespace = await client.get(resources.namespaces, { namespace: '', name: key.namespace });
+    const record: AdoptionRecord = {
+      claim,
+      pods,
+      reclaimPolicy: storageClass.reclaimPolicy ?? 'Delete',
+      namespaceCreatedAt: namespace.metadata?.creationTimestamp,
+    };
     const annotations = { [adoptionAnnotation]: JSON.stringify(record) };
     const { accessModes } = claim.spec ?? {};
     const spec = {
@@ -139,7 +145,10 @@ class LocalClusterAdoption {
   async bind(): Promise<void> {
     const { claim } = await this.readRecord();
     const existing = await findClaim(this.client, this.key);
-    await this.patchVolume({ spec: { claimRef: { ...this.key, uid: existing?.metadata?.uid ?? null } } });
+    await this.patchVolume({
+      metadata: { annotations: await readReservation(this.client, this.key.namespace) },
+      spec: { claimRef: { ...this.key, uid: existing?.metadata?.uid ?? null } },
+    });
     await createBoundClaim(this.client, claim);
   }
 

@@ -1,6 +1,7 @@
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { controllerOf, formatKey } from '#machinery';
+import { teamOf } from '#teams';
 import { claimNameOf } from '#volumes';
 import { readClaimFacts } from '../../unclaimed/read-claim-facts';
 import { type AdoptionFacts, type AdoptionRequest } from './plan';
@@ -20,6 +21,11 @@ export async function collectAdoption(client: ObjectClient, request: AdoptionReq
         metadata.deletionTimestamp ? 'Terminating' : 'Active',
       ]),
     ),
+    teamNamespaces: namespaces.items.flatMap((namespace) => {
+      const { name = '', creationTimestamp: createdAt = '' } = namespace.metadata ?? {};
+      const team = teamOf(namespace);
+      return team === undefined ? [] : { name, team, createdAt };
+    }),
     pods: pods.items.flatMap((pod) =>
       (pod.spec?.volumes ?? [])
         .flatMap((volume) => claimNameOf(pod, volume) ?? [])

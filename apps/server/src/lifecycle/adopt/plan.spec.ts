@@ -159,6 +159,15 @@ describe('planAdoption', () => {
     expect(planAdoption(facts(change, request))).toMatchObject({ steps: steps.split(' ') });
   });
 
+  it.each([
+    ['the namespace of the deleted claim', 1, undelete, undefined],
+    ['a later namespace of that name', 3, undelete, 'blog'],
+    ['a later namespace of that name, under another name', 3, { ...undelete, as: 'shop/old' }, 'blog'],
+  ])('decides whether a person must confirm that data goes to a team in %s', (_, createdOn, request, heir) => {
+    const teamNamespaces = [{ name: 'shop', team: 'blog', createdAt: day(createdOn) }];
+    expect(planAdoption(facts({ ...oneDeleted, teamNamespaces }, request))).toHaveProperty('heir', heir);
+  });
+
   it('says what it keeps, and which pods it deletes', () => {
     const pods = [{ name: 'db-0', claim: db, isControlled: true }];
     expect(planAdoption(facts({ ...beforeMigration, pods }, { volume: 'replicated-u1' }))).toMatchObject({

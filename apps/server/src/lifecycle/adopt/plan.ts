@@ -8,7 +8,7 @@ import {
   type ReplicatedVolume,
   storageBytes,
 } from '#volumes/replicated';
-import { type ClaimFact, type ClaimFacts, findUnclaimedData } from '../../unclaimed/unclaimed-data';
+import { type ClaimFact, type ClaimFacts, claimTimeOf, findUnclaimedData } from '../../unclaimed/unclaimed-data';
 
 /** `adopt` names the volume. `undelete` names the deleted claim, and may name one of its volumes. */
 export interface AdoptionRequest {
@@ -23,6 +23,8 @@ export interface AdoptionFacts extends ClaimFacts {
   readonly request: AdoptionRequest;
   /** By name. */
   readonly namespaces: Readonly<Record<string, 'Active' | 'Terminating'>>;
+  /** The namespaces that belong to a team. */
+  readonly teamNamespaces?: readonly { readonly name: string; readonly team: string; readonly createdAt: string }[];
   /** The scheduled pods that use claims. A pod without `isControlled` has no controller that would replace it. */
   readonly pods: readonly { readonly name: string; readonly claim: string; readonly isControlled: boolean }[];
 }
@@ -48,6 +50,8 @@ export interface AdoptionPlan {
   readonly replicatedVolume?: ReplicatedVolume;
   /** The existing claim of that name. */
   readonly replaces?: ClaimFact;
+  /** The team that would get the data only because its namespace has the name of an earlier one. A person must confirm that. */
+  readonly heir?: string;
   readonly steps: readonly AdoptionStep[];
   /** The plan in words. */
   readonly lines: readonly string[];
@@ -102,7 +106,13 @@ export function planAdoption(facts: AdoptionFacts): AdoptionPlan | Refusal {
   if (kind === 'replicated') steps.push('revive');
   if (replaces !== undefined) steps.push('release');
   steps.push('bind', 'finish');
-  const plan = { data, claim, size, replicatedVolume, replaces, steps };
+  const hadThisNamespace = data.claim?.startsWith(`${namespace}/`) === true;
+  // Copies without an object have only the time of their last snapshot.
+  const claimTime = claimTimeOf(data) || data.usedAt;
+  const heir = facts.teamNamespaces?.find(
+    ({ name, createdAt }) => hadThisNamespace && name === namespace && claimTime < Date.parse(createdAt),
+  )?.team;
+  const plan = { data, claim, size, replicatedVolume, replaces, heir, steps };
   return { ...plan, lines: describe(plan, all, facts) };
 }
 
@@ -159,7 +169,7 @@ function newObject(
 }
 
 function describe(plan: Omit<AdoptionPlan, 'lines'>, all: readonly UnclaimedData[], facts: AdoptionFacts): string[] {
-  const { data, claim, size, replaces, steps } = plan;
+  const { data, claim, size, replaces, heir, steps } = plan;
   const pods = facts.pods.filter((pod) => pod.claim === claim && replaces !== undefined);
   const names = (isControlled: boolean): string =>
     pods.flatMap((pod) => (pod.isControlled === isControlled ? pod.name : [])).join(', ');
@@ -173,6 +183,8 @@ function describe(plan: Omit<AdoptionPlan, 'lines'>, all: readonly UnclaimedData
     names(true) && `Deletes the pods ${names(true)}, which their controllers replace.`,
     names(false) && `Deletes the pods ${names(false)}, and creates those again that have not ended.`,
     `Creates the claim ${claim} of ${size}, with the data of the volume ${data.volume} on ${someOf(data.nodes)}.`,
+    heir &&
+      `Warning: the data may be from an earlier namespace of this name. The team ${heir} will be able to read it.`,
     later && `The volume ${later.volume} has later data of this claim.`,
     data.state !== 'deleted' && down.length > 0 && `Not ready, and may have later data: ${someOf(down)}.`,
   ].filter((line): line is string => Boolean(line));

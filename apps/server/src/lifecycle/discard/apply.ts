@@ -2,7 +2,8 @@ import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { ignoring, UserError } from '#machinery';
 import { replicatedVolumes } from '#volumes/replicated';
-import { askNode, findPersistentVolume, findVolume, readReadiness, waitUntil } from '../cluster-volumes';
+import { findPersistentVolume } from '../../volume-objects/bound-volumes';
+import { askNode, findVolume, readReadiness, waitUntil } from '../cluster-volumes';
 import { type DiscardPlan } from './plan';
 
 const WAIT_MS = 60_000;

@@ -2,6 +2,7 @@ import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { ignoring, objectKey, parseKey, terminalText, UserError } from '#machinery';
 import { newPersistentVolume, replicatedVolumes } from '#volumes/replicated';
+import { readReservation } from '../../volume-objects/bound-volumes';
 import { checkClaimQuotas } from '../../volume-objects/claim-quotas';
 import {
   createBoundClaim,
@@ -77,7 +78,8 @@ async function createPersistentVolume(
     claimRef: parseKey(facts.claim),
     persistentVolumeReclaimPolicy: oldVolume?.spec?.persistentVolumeReclaimPolicy,
   };
-  const annotations = { [migrationAnnotation]: JSON.stringify(record) };
+  const reservation = await readReservation(client, spec.claimRef.namespace);
+  const annotations = { ...reservation, [migrationAnnotation]: JSON.stringify(record) };
   const persistent = newPersistentVolume(record.volume.metadata.name, spec, facts.classParameters, annotations);
   await client.create(resources.persistentVolumes, persistent);
 }

@@ -9,7 +9,7 @@ import {
   serverDirectory,
 } from '#cluster';
 import { type DeepReadonly, formatKey, ignoring, isConditionTrue, type ObjectKey } from '#machinery';
-import { claimIdentity, reportedRecords, whySuperseded } from '#volumes';
+import { areBound, claimIdentity, isVolumeOf, reportedRecords, whySuperseded } from '#volumes';
 import { replicated } from '#volumes/replicated';
 import { localVolumeOf, readPoolRoom } from '../../backup/cluster-volumes';
 import { askServer } from '../../machine/supervisor-client';
@@ -46,14 +46,12 @@ export async function collectMigration(
     ignoring(client.get(resources.storageClasses, { namespace: '', name: options.class }), 'NotFound'),
     listClaimUsers(client, key),
   ]);
+  // The record on a volume that was bound to an earlier claim of this name does not count.
   const [record] = items
-    .filter(({ spec }) => spec?.claimRef?.namespace === key.namespace && spec.claimRef.name === key.name)
+    .filter((volume) => isVolumeOf(volume, oldClaim ?? { metadata: key }))
     .flatMap(({ metadata }) => metadata?.annotations?.[migrationAnnotation] ?? [])
     .map((text) => JSON.parse(text) as MigrationRecord);
-  const oldVolume = items.find(
-    ({ metadata, spec }) =>
-      metadata?.name === oldClaim?.spec?.volumeName && spec?.claimRef?.uid === oldClaim?.metadata?.uid,
-  );
+  const oldVolume = items.find((volume) => areBound(oldClaim, volume));
   const factsWith = (local: LocalSource | undefined): MigrationFacts => ({
     claim: formatKey(key.namespace, key.name),
     className: options.class,
