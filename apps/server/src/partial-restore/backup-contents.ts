@@ -1,9 +1,11 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { json, text } from 'node:stream/consumers';
+import { type PersistentVolume, type PersistentVolumeClaim } from '#api';
 import { decodeJson, type KubernetesObject, systemClock } from '#machinery';
 import { type BackupManifest, type Manifest, readArchive, storeEntry, treeOf } from '#snapshot';
 import { openStore, restoreSnapshot } from '#store';
+import { boundVolumeOf } from '#volumes';
 import { createDecryptor } from '../../../composition';
 import { reportFile, type ServerReport } from '../backup/read-backup';
 
@@ -36,9 +38,31 @@ export interface BackupContents {
 }
 
 const BLOCK_BYTES = 4096;
+/** Has a ServiceAccount for each user of `nestor user`. */
+export const USERS_NAMESPACE = 'nestor-users';
+
+/** @param namespace empty for a cluster-scoped resource */
+export function findSaved(
+  { objects }: BackupContents,
+  resource: string,
+  namespace: string,
+  name: string,
+): KubernetesObject | undefined {
+  return objects.find(
+    (saved) =>
+      saved.resource === resource &&
+      saved.object.metadata?.name === name &&
+      (saved.object.metadata.namespace ?? '') === namespace,
+  )?.object;
+}
+
+/** The PersistentVolume to which a saved claim was bound when the backup was taken. */
+export function savedVolumeOf(contents: BackupContents, claim: PersistentVolumeClaim): PersistentVolume | undefined {
+  return boundVolumeOf(claim, (name) => findSaved(contents, 'core/persistentvolumes', '', name));
+}
 
 /**
- * Verifies the whole backup, and reads all Namespaces, claims and PersistentVolumes, and the other objects of `namespace`.
+ * Verifies the whole backup, and reads all Namespaces, claims, PersistentVolumes and users, and the other objects of `namespace`.
  * @param scratch an empty folder
  */
 export async function readContents(read: BackupReader, scratch: string, namespace?: string): Promise<BackupContents> {
@@ -72,7 +96,9 @@ export async function readContents(read: BackupReader, scratch: string, namespac
   const { kvs } = await store.range({ key: '/registry/', rangeEnd: '/registry0' }).finally(() => store.close());
   const objects = kvs.flatMap(({ key, value }) => {
     const [, resource = '', inNamespace = ''] = /^\/registry\/([^/]+\/[^/]+)\/(?:([^/]+)\/)?/.exec(key) ?? [];
-    if (inNamespace !== namespace && !/^core\/(namespaces|persistentvolume(claim)?s)$/.test(resource)) return [];
+    const isUser = resource === 'core/serviceaccounts' && inNamespace === USERS_NAMESPACE;
+    const isAlwaysRead = isUser || /^core\/(namespaces|persistentvolume(claim)?s)$/.test(resource);
+    if (inNamespace !== namespace && !isAlwaysRead) return [];
     return { resource, object: decodeJson(Buffer.from(decrypt(key, value)).toString()) as KubernetesObject };
   });
   return { createdAt, objects, volumes };

@@ -1,9 +1,16 @@
+import { resources } from '#api';
+import { type KubernetesObject } from '#machinery';
+import { FakeCluster } from '#testing';
 import { newPersistentVolume, newReplicatedVolume } from '#volumes/replicated';
-import { ClaimRestorer } from './claims';
+import { ClaimRestorer, type ClaimStep } from './claims';
+import { type Part, planObjects } from './plan';
+import { backupOf, boundPair, clientOf, namespaceOf, objectOf } from './restore.fixture';
+
+const db = { namespace: 'shop', name: 'db', uid: 'db' };
 
 /** Plans the restore of shop/db. The data of that deleted claim fills the pool of host1. */
 async function planRestore(servers: string[]): Promise<string | undefined> {
-  const saved = newPersistentVolume('pvc-1', { capacity: { storage: '1Gi' } }, undefined);
+  const saved = newPersistentVolume('pvc-1', { capacity: { storage: '1Gi' }, claimRef: db }, undefined);
   const volume = newReplicatedVolume(saved, { claim: 'shop/db', primary: 'host1' });
   const lists: Record<string, object[]> = {
     replicatedvolumes: [{ ...volume, spec: { ...volume.spec, deletedAt: '2026-01-01T00:00:00Z' } }],
@@ -18,7 +25,7 @@ async function planRestore(servers: string[]): Promise<string | undefined> {
     volumes: [{ name: 'pvc-1', node: 'host1', bytes: 1024 }],
     objects: [{ resource: 'core/persistentvolumes', object: saved }],
   };
-  const step = { action: 'create', saved: { object: { spec: { volumeName: 'pvc-1' } } } };
+  const step = { action: 'create', saved: { object: { metadata: db, spec: { volumeName: 'pvc-1' } } } };
   const restorer = new ClaimRestorer(client as never, machines as never, contents as never, []);
   return (await restorer.plan(step as never, { namespace: 'shop', as: 'shop' }, undefined)).note;
 }
@@ -30,5 +37,90 @@ describe('the plan for a replicated claim', () => {
 
   it('names the data that has to go if no pool has room', async () => {
     expect(await planRestore(['host1'])).toContain('to host1; needs the room of the deleted claim shop/db');
+  });
+});
+
+describe('whose data a claim gets', () => {
+  const shop = namespaceOf('shop', 'shop');
+  const blog = namespaceOf('blog', 'blog');
+  const post = { namespace: 'blog', name: 'post', uid: 'post' };
+  const naming = (metadata: object, phase: string): KubernetesObject =>
+    objectOf('PersistentVolumeClaim', metadata, { spec: { volumeName: 'pvc-db' }, status: { phase } });
+
+  /** All volumes are local ones on host1, which has lost their directories. */
+  async function plan(cluster: FakeCluster, saved: KubernetesObject[], part: Part, overwrite = false) {
+    const contents = backupOf(...saved);
+    const find = async (name: string) => ({ name, volumes: [], folder: '/volumes' });
+    const machines = { find, deliver: async () => undefined };
+    const volumes = cluster
+      .list(resources.persistentVolumes)
+      .map(({ metadata }) => ({ name: metadata?.name ?? '', node: 'host1', path: '' }));
+    const restorer = new ClaimRestorer(clientOf(cluster), machines as never, contents, volumes);
+    const steps: ClaimStep[] = [];
+    for (const step of await planObjects(clientOf(cluster), contents, part, overwrite))
+      if (step.manifest.kind === 'PersistentVolumeClaim') steps.push(await restorer.plan(step, part, undefined));
+    const summary = steps.map(({ manifest, action, transfer }) =>
+      [action, manifest.metadata?.name, transfer?.volume.name, transfer?.into?.name].filter(Boolean).join(' '),
+    );
+    return { restorer, steps, summary };
+  }
+
+  it.each(['blog', 'copy'])("restores claims that name another team's volume into %s without data", async (as) => {
+    const strangers = ['Pending', 'Lost'].map((phase) => naming({ namespace: 'blog', name: phase, uid: phase }, phase));
+    const saved = [shop, blog, ...boundPair(db, 'pvc-db'), ...strangers, ...boundPair(post, 'pvc-post')];
+    const { steps, summary } = await plan(new FakeCluster(), saved, { namespace: 'blog', as });
+    expect(summary).toEqual(['create post pvc-post', 'create Pending', 'create Lost']);
+    expect(steps.flatMap(({ problem }) => problem ?? [])).toEqual([]);
+  });
+
+  it('gives a claim nothing of an earlier claim with the same name', async () => {
+    const saved = [shop, boundPair(db, 'pvc-db')[1]!, naming({ ...db, uid: 'later' }, 'Pending')];
+    expect((await plan(new FakeCluster().add(shop), saved, { claim: db, as: db })).summary).toEqual(['create db']);
+  });
+
+  it('lets a claim wait for a volume that was only reserved for it, and says so', async () => {
+    const saved = [shop, boundPair({ ...db, uid: undefined }, 'pvc-db')[1]!, naming(db, 'Pending')];
+    const [step] = (await plan(new FakeCluster().add(shop), saved, { claim: db, as: db })).steps;
+    expect(step).toMatchObject({
+      manifest: { spec: { volumeName: 'pvc-db' } },
+      problem: expect.stringMatching('waits'),
+    });
+  });
+
+  it.each([
+    [false, 'keep post'],
+    [true, 'replace post pvc-post'],
+  ])("never fills another team's volume that the existing claim names; overwrite: %s", async (overwrite, expected) => {
+    const cluster = new FakeCluster().add(blog, ...boundPair(db, 'pvc-db'), naming({ ...post, uid: 'new' }, 'Lost'));
+    const saved = [blog, ...boundPair(post, 'pvc-post')];
+    expect((await plan(cluster, saved, { claim: post, as: post }, overwrite)).summary).toEqual([expected]);
+  });
+
+  it("leaves claims that only name one of a machine's volumes out of its restore", async () => {
+    const objects = [shop, blog, ...boundPair(db, 'pvc-db'), naming(post, 'Pending')];
+    const { summary } = await plan(new FakeCluster().add(...objects), objects, { node: 'host1' }, true);
+    expect(summary).toEqual(['fill db pvc-db pvc-db']);
+  });
+
+  it.each([
+    ['the same namespace', 'shop', {}, 'fill db pvc-db pvc-new'],
+    ['a namespace that was created anew', 'new', {}, 'skip db'],
+    ['a restored namespace', 'new', { 'backup.nestor.dev/restored-from': 'time pvc-db' }, 'fill db pvc-db pvc-new'],
+  ])("decides about a machine's volume for a later claim in %s", async (_, uid, annotations, expected) => {
+    const later = boundPair({ ...db, uid: 'later' }, 'pvc-new', annotations);
+    const cluster = new FakeCluster().add(namespaceOf('shop', uid), ...later);
+    expect((await plan(cluster, [shop, ...boundPair(db, 'pvc-db')], { node: 'host1' })).summary).toEqual([expected]);
+  });
+
+  it("reserves the new volume in this namespace only, without the records of the original's claim", async () => {
+    const cluster = new FakeCluster().add(blog);
+    const saved = [shop, ...boundPair(db, 'pvc-db', { 'volumes.nestor.dev/adoption': '{}', own: 'yes' })];
+    const { restorer, steps } = await plan(cluster, saved, { claim: db, as: post });
+    await restorer.restore(steps[0]!, steps[0]!.transfer!, '', () => undefined);
+    expect(cluster.list(resources.persistentVolumes)[0]?.metadata?.annotations).toEqual({
+      own: 'yes',
+      'backup.nestor.dev/restored-from': expect.stringContaining('pvc-db blog/post'),
+      'volumes.nestor.dev/reserved-in': 'blog/blog',
+    });
   });
 });

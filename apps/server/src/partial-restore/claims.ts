@@ -15,6 +15,7 @@ import {
   UserError,
 } from '#machinery';
 import { type UnclaimedData } from '#servers-api';
+import { isVolumeOf, volumeAnnotations } from '#volumes';
 import {
   chooseYielding,
   findVolumeProblems,
@@ -29,9 +30,11 @@ import {
 import { checkPoolRoom, type ClusterVolume } from '../backup/cluster-volumes';
 import { readClaimFacts } from '../unclaimed/read-claim-facts';
 import { findUnclaimedData } from '../unclaimed/unclaimed-data';
+import { readBoundVolume, readReservation } from '../volume-objects/bound-volumes';
 import { listPools, listReplicatedVolumes } from '../volume-objects/list-objects';
-import { type BackupContents, type SavedVolume } from './backup-contents';
+import { type BackupContents, findSaved, type SavedVolume, savedVolumeOf } from './backup-contents';
 import { type Machine, type RestoreMachines } from './machines';
+import { NAMESPACES } from './object-rules';
 import { type ClaimName, type Part, type Step } from './plan';
 
 /** On a restored PersistentVolume: the backup, the original volume, the claim and the machine. A repeated run finds its volume by it. */
@@ -65,21 +68,19 @@ export class ClaimRestorer {
   /** Decides what happens to the data of a claim, and changes nothing. Fails with a UserError. */
   async plan(step: Step, part: Part, toNode: string | undefined): Promise<ClaimStep> {
     if (step.action === 'skip') return step;
-    const savedName = boundVolume(step.saved.object);
+    const savedName = savedVolumeOf(this.contents, step.saved.object)?.metadata?.name;
     const volume = this.contents.volumes.find(({ name }) => name === savedName);
-    if (volume?.bytes === undefined) {
-      const problem = savedName && `the backup has no data of its volume ${savedName}`;
-      if (step.action === 'create')
-        return { ...step, problem: problem && `${problem}, so the claim waits for that volume` };
-      return step.action === 'replace' ? { ...step, action: 'keep', problem } : { ...step, note: problem };
-    }
+    if (volume?.bytes === undefined) return this.planWithoutData(step);
+    const current = await readBoundVolume(this.client, step.existing);
+    if ('node' in part && !(await this.hasSameOwner(step, volume, current)))
+      return { ...step, action: 'skip', note: 'its namespace has been created anew since; --claim restores it' };
     const withData = (transfer: Transfer): ClaimStep => ({
       ...step,
       transfer,
       note: `${formatBytes(volume.bytes ?? 0)} to ${transfer.machine.name}`,
       problem: volume.flaw,
     });
-    const into = this.currentVolumes.find(({ name }) => name === boundVolume(step.existing));
+    const into = this.currentVolumes.find(({ name }) => name === current?.metadata?.name);
     // The loss of one machine is no reason to replace a claim whose data is also, or by now, on others.
     if (
       'node' in part &&
@@ -125,6 +126,36 @@ export class ClaimRestorer {
       ? `; later data is retained, which nestor volume undelete ${later.claim} brings back instead`
       : '';
     return { ...planned, note: [planned.note, ...pods, ...losses, advice].join('') };
+  }
+
+  /** The claim keeps its `volumeName`, so it gets no volume that its author could not get. */
+  private planWithoutData(step: Step): Step {
+    const claim: PersistentVolumeClaim = step.saved.object;
+    const name = claim.spec?.volumeName;
+    const named = name ? findSaved(this.contents, 'core/persistentvolumes', '', name) : undefined;
+    const action = step.action === 'replace' ? 'keep' : step.action;
+    if (named !== undefined && !isVolumeOf(named, claim))
+      return { ...step, action, note: `no data, because it was not bound to the volume ${name} that it names` };
+    const problem = name && `the backup has no data of its volume ${name}`;
+    if (action === 'create') return { ...step, problem: problem && `${problem}, so the claim waits for that volume` };
+    return step.action === 'replace' ? { ...step, action, problem } : { ...step, note: problem };
+  }
+
+  /**
+   * With `--node`, nobody has named the claims, and a name may belong to another team by now. A restored namespace has a new UID,
+   * so a claim also counts if its volume is the saved one, or was restored from that.
+   * @param current the volume of the existing claim
+   */
+  private async hasSameOwner(
+    step: Step,
+    saved: SavedVolume,
+    current?: DeepReadonly<PersistentVolume>,
+  ): Promise<boolean> {
+    const [, restoredFrom] = current?.metadata?.annotations?.[sourceAnnotation]?.split(' ') ?? [];
+    if (current?.metadata?.name === saved.name || restoredFrom === saved.name) return true;
+    const { namespace: name } = claimName(step);
+    const { metadata } = await this.client.get(resources.namespaces, { namespace: '', name });
+    return metadata?.uid === findSaved(this.contents, NAMESPACES, '', name)?.metadata?.uid;
   }
 
   /**
@@ -181,7 +212,10 @@ export class ClaimRestorer {
         newReplicatedVolume(asReplicated(name, original), { claim: keyOf(step.manifest), primary: machine.name }),
       );
     await this.patchVolume(name, {
-      metadata: { finalizers: original.metadata?.finalizers },
+      metadata: {
+        finalizers: original.metadata?.finalizers,
+        annotations: await readReservation(this.client, claim.namespace),
+      },
       spec: { claimRef: claim },
     });
     if (step.action === 'replace') await this.deleteClaim(step, name, say);
@@ -192,7 +226,7 @@ export class ClaimRestorer {
 
   /** @param step a result of `restore` */
   waitUntilBound(step: Step): Promise<void> {
-    const volume = boundVolume(step.manifest);
+    const volume = (step.manifest as PersistentVolumeClaim).spec?.volumeName;
     return this.waitFor(
       claimName(step),
       `is not bound to the restored volume ${volume}`,
@@ -225,7 +259,7 @@ export class ClaimRestorer {
       metadata: {
         name,
         labels: original.metadata?.labels,
-        annotations: { ...original.metadata?.annotations, [sourceAnnotation]: source },
+        annotations: { ...withoutClaimAnnotations(original), [sourceAnnotation]: source },
       },
       spec: {
         ...original.spec,
@@ -243,16 +277,13 @@ export class ClaimRestorer {
     const [uid, old] = [current?.metadata?.uid, current?.spec?.volumeName];
     // A claim without a volume binds the restored one by itself.
     if (old === undefined || old === restoredVolume) return;
+    const volume = await readBoundVolume(this.client, current);
     const stranded = await checkUnused(
       this.client,
       claim,
-      this.currentVolumes.find(({ name }) => name === old),
+      this.currentVolumes.find(({ name }) => name === volume?.metadata?.name),
     );
-    const volume = await ignoring(
-      this.client.get(resources.persistentVolumes, { namespace: '', name: old }),
-      'NotFound',
-    );
-    if (volume?.spec?.claimRef?.uid === uid) {
+    if (volume !== undefined) {
       await this.patchVolume(old, { spec: { persistentVolumeReclaimPolicy: 'Retain' } });
       say(`The previous data of ${claim.namespace}/${claim.name} stays in the PersistentVolume ${old}.`);
     }
@@ -266,9 +297,7 @@ export class ClaimRestorer {
   }
 
   private originalOf({ name }: SavedVolume): PersistentVolume {
-    return this.contents.objects.find(
-      ({ resource, object }) => resource === 'core/persistentvolumes' && object.metadata?.name === name,
-    )?.object as PersistentVolume;
+    return findSaved(this.contents, 'core/persistentvolumes', '', name) as PersistentVolume;
   }
 
   private readClaim(claim: ClaimName): Promise<DeepReadonly<PersistentVolumeClaim> | undefined> {
@@ -326,8 +355,11 @@ function asReplicated(name: string, { spec }: PersistentVolume): DeepReadonly<Pe
   return newPersistentVolume(name, spec, spec?.csi?.volumeAttributes);
 }
 
-function boundVolume(claim: PersistentVolumeClaim | undefined): string | undefined {
-  return claim?.spec?.volumeName;
+/** Leaves out what concerns the volume's former claim, such as the record of an unfinished adoption. */
+function withoutClaimAnnotations({ metadata }: PersistentVolume): Record<string, string> {
+  const isOfClaim = (name: string): boolean =>
+    name.startsWith('volumes.nestor.dev/') || name === volumeAnnotations.boundByController;
+  return Object.fromEntries(Object.entries(metadata?.annotations ?? {}).filter(([name]) => !isOfClaim(name)));
 }
 
 function claimName({ manifest: { metadata } }: Step): ClaimName {

@@ -3,6 +3,7 @@ import {
   type PersistentVolumeClaim,
   type Pod,
   type ReplicaSet,
+  type ResourceQuota,
   type RoleBinding,
   type Secret,
   type Service,
@@ -10,12 +11,40 @@ import {
 } from '#api';
 import { controllerOf, isConditionTrue, type KubernetesObject } from '#machinery';
 import { announcerOf } from '#network';
-import { teamNames } from '#teams';
+import { isTeamPolicy, teamNames } from '#teams';
 import { volumeAnnotations } from '#volumes';
 import { type SavedObject } from './backup-contents';
 
 export const CLAIMS = 'core/persistentvolumeclaims';
+export const NAMESPACES = 'core/namespaces';
+export const QUOTAS = 'core/resourcequotas';
+export const ROLE_BINDINGS = 'rbac.authorization.k8s.io/rolebindings';
 export const UPLOADED_IMAGES = 'images.nestor.dev/uploadedimages';
+const POLICIES = 'networking.k8s.io/networkpolicies';
+
+/** On a team's quota that is higher than the saved one until the restore ends: the raised limits. */
+export const raisedAnnotation = 'backup.nestor.dev/raised-limits';
+
+export function describeLimits({ spec }: ResourceQuota): string {
+  const limits = Object.entries(spec?.hard ?? {}).map(([name, limit]) => `${name}=${limit}`);
+  return limits.sort().join(',');
+}
+
+/** Whether an interrupted restore has left this quota raised, and nobody has changed its limits since. */
+export function isLeftRaised(existing: KubernetesObject, { resource }: SavedObject): boolean {
+  return resource === QUOTAS && existing.metadata?.annotations?.[raisedAnnotation] === describeLimits(existing);
+}
+
+/** Whether only administrators may write the object in a team's namespace. */
+export function isTeamLimit({ resource, object }: SavedObject): boolean {
+  if (![QUOTAS, 'core/limitranges', POLICIES].includes(resource)) return false;
+  return object.metadata?.name?.startsWith(teamNames.object) === true || isTeamPolicy(object);
+}
+
+/** Whether the object is a claim that had a volume. Users cannot write the phase. */
+export function isBoundClaim({ resource, object }: SavedObject): boolean {
+  return resource === CLAIMS && (object as PersistentVolumeClaim).status?.phase === 'Bound';
+}
 
 /** Whether the cluster creates the object by itself, or it describes only a moment. Such objects are left out without a message. */
 export function isDerived({ resource, object }: SavedObject): boolean {
@@ -27,7 +56,7 @@ export function isDerived({ resource, object }: SavedObject): boolean {
     ['core/pods', 'batch/jobs', 'discovery.k8s.io/endpointslices', 'resource.k8s.io/resourceclaims'].includes(resource)
   )
     return controllerOf(object) !== undefined;
-  if (labels[teamNames.policyLabel] === teamNames.generatedPolicy) return true;
+  if (resource === POLICIES) return labels[teamNames.policyLabel] === teamNames.generatedPolicy;
   if (resource === CLAIMS) return controllerOf(object)?.kind === 'Pod';
   if (resource === 'core/endpoints') return 'endpoints.kubernetes.io/managed-by' in labels;
   if (resource === 'core/configmaps') return name === 'kube-root-ca.crt';
@@ -52,7 +81,7 @@ export function isPlaceholder(existing: KubernetesObject, { resource, object }: 
 /** @param isCopy whether the object goes to another namespace */
 export function reasonToSkip({ resource, object }: SavedObject, isCopy: boolean): string | undefined {
   // A deleted claim stays in use, and has current data, for as long as its pod runs.
-  if (object.metadata?.deletionTimestamp !== undefined && ![CLAIMS, 'core/namespaces'].includes(resource))
+  if (object.metadata?.deletionTimestamp !== undefined && ![CLAIMS, NAMESPACES].includes(resource))
     return 'it was being deleted';
   const hasFinished =
     (resource === 'core/pods' && ['Succeeded', 'Failed'].includes((object as Pod).status?.phase ?? '')) ||
@@ -69,9 +98,13 @@ export function reasonToSkip({ resource, object }: SavedObject, isCopy: boolean)
 /**
  * Objects are created in this order, so that what pods and operators use exists before they start. An operator that misses its Secret
  * would generate a new password. Quotas are last, because a new quota refuses objects until its usage is counted.
+ * `writeNamespace` takes the limits of a team out of this order.
  */
-export function creationRank({ resource }: SavedObject): number {
-  if (resource === 'core/resourcequotas') return 100;
+export function creationRank(saved: SavedObject): number {
+  const { resource } = saved;
+  if (resource === QUOTAS) return 100;
+  // Claims without data must not use up the quota that the others need.
+  if (resource === CLAIMS && !isBoundClaim(saved)) return 3;
   return [
     /^core\/namespaces$/,
     /^core\/serviceaccounts$/,
@@ -85,7 +118,7 @@ export function creationRank({ resource }: SavedObject): number {
 /** The body that creates the object again in `namespace`: without its status, its owners, and what the cluster had assigned to it. */
 export function toManifest({ resource, object }: SavedObject, namespace: string): KubernetesObject {
   const { status: _, metadata: { name, labels, annotations } = {}, ...rest } = structuredClone(object) as Pod;
-  const place = resource === 'core/namespaces' ? { name: namespace } : { name, namespace };
+  const place = resource === NAMESPACES ? { name: namespace } : { name, namespace };
   const manifest = { ...rest, metadata: { ...place, labels, annotations } };
   cleaners[resource]?.(manifest as never, object);
   return manifest;
@@ -97,7 +130,7 @@ function removeKeys(map: Record<string, unknown> | undefined, ...keys: string[])
 
 const cleaners: Readonly<Record<string, (manifest: never, original: KubernetesObject) => void>> = {
   // A copy stays in its team, but must not serve the team's domains.
-  'core/namespaces'({ metadata }: KubernetesObject, original) {
+  [NAMESPACES]({ metadata }: KubernetesObject, original) {
     if (metadata?.name !== original.metadata?.name) removeKeys(metadata?.annotations, teamNames.domainsAnnotation);
   },
   'core/pods'({ spec }: Pod) {
@@ -134,7 +167,7 @@ const cleaners: Readonly<Record<string, (manifest: never, original: KubernetesOb
     for (const labels of [metadata?.labels, spec.template?.metadata?.labels])
       removeKeys(labels, 'controller-uid', 'batch.kubernetes.io/controller-uid');
   },
-  'rbac.authorization.k8s.io/rolebindings'({ metadata, subjects = [] }: RoleBinding, original) {
+  [ROLE_BINDINGS]({ metadata, subjects = [] }: RoleBinding, original) {
     const [from, to = ''] = [original.metadata?.namespace, metadata?.namespace];
     for (const subject of subjects) {
       if (subject.namespace === from) subject.namespace = to;

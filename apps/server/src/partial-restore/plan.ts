@@ -1,16 +1,23 @@
-import { type Namespace, type PersistentVolumeClaim, resources } from '#api';
+import { type Namespace, resources, type RoleBinding } from '#api';
 import { type ObjectClient } from '#client';
 import { controllerOf, type DeepReadonly, getOrCreate, ignoring, type KubernetesObject, UserError } from '#machinery';
-import { type BackupContents, type SavedObject } from './backup-contents';
+import { teamOf } from '#teams';
+import { type BackupContents, findSaved, type SavedObject, savedVolumeOf, USERS_NAMESPACE } from './backup-contents';
 import {
   CLAIMS,
   creationRank,
   isDerived,
+  isLeftRaised,
   isPlaceholder,
+  isTeamLimit,
+  NAMESPACES,
+  QUOTAS,
   reasonToSkip,
+  ROLE_BINDINGS,
   toManifest,
   UPLOADED_IMAGES,
 } from './object-rules';
+import { checkSameTeam, findMissingQuota, planNamespace } from './target-namespace';
 
 export interface ClaimName {
   readonly namespace: string;
@@ -33,6 +40,8 @@ export interface Step {
   readonly existing?: KubernetesObject;
   /** `fill` keeps a claim, and restores the missing directory of its volume. */
   readonly action: 'create' | 'replace' | 'fill' | 'keep' | 'skip';
+  /** The object is the quota, the LimitRange or a policy of the namespace's team. */
+  readonly isTeamLimit?: boolean;
   readonly note?: string;
   /** Why the object will not be as it was at the time of the backup. */
   readonly problem?: string;
@@ -59,6 +68,9 @@ export async function planObjects(
     const { name, namespace } = manifest.metadata ?? {};
     const home = namespaces.find(({ metadata }) => metadata?.name === (namespace ?? name));
     checkNamespace(namespace ?? name ?? '', home, part);
+    // With --as and another namespace, the administrator has chosen who gets the data.
+    if ('claim' in part && part.as.namespace === part.claim.namespace)
+      checkSameTeam(findSaved(contents, NAMESPACES, '', part.claim.namespace), home);
     const [group, plural] = saved.resource.split('/');
     const collection = `/${group === 'core' ? 'api' : 'apis'}/${manifest.apiVersion}${namespace === undefined ? '' : `/namespaces/${namespace}`}/${plural}`;
     const objects = await getOrCreate(lists, collection, () => listByName(client, collection));
@@ -76,9 +88,50 @@ export async function planObjects(
       });
     else if (step.existing === undefined || isPlaceholder(step.existing, saved))
       steps.push({ ...step, action: 'create' });
+    else if (isLeftRaised(step.existing, saved)) steps.push({ ...step, action: 'replace' });
     else steps.push({ ...step, action: overwrite && isReplaceable(saved) ? 'replace' : 'keep' });
   }
-  return steps.sort((a, b) => creationRank(a.saved) - creationRank(b.saved));
+  const guarded = await skipReusedUserNames(client, contents, await planTeam(client, steps, overwrite));
+  return guarded.sort((a, b) => creationRank(a.saved) - creationRank(b.saved));
+}
+
+/** Decides about the Namespace, and about the limits of its team. Fails with a UserError. */
+async function planTeam(client: ObjectClient, steps: Step[], overwrite: boolean): Promise<Step[]> {
+  const own = steps.find(({ saved }) => saved.resource === NAMESPACES);
+  if (own === undefined) return steps;
+  const saved = own.saved.object;
+  const { team, ...decision } = await planNamespace(client, { ...own, saved }, overwrite);
+  const quotas = steps.filter((step) => step.saved.resource === QUOTAS).map((step) => step.saved.object);
+  const problem = decision.action === 'create' ? findMissingQuota(saved, quotas) : undefined;
+  return steps.map((step): Step => {
+    if (step === own) return { ...step, ...decision, problem };
+    if (!isTeamLimit(step.saved)) return step;
+    // Outside a team, any editor can write a policy that would open the team's namespace.
+    if (team !== teamOf(saved))
+      return { ...step, action: 'skip', note: "it would set a team's limits, and the namespace's team has changed" };
+    return { ...step, isTeamLimit: team !== undefined };
+  });
+}
+
+/** A RoleBinding knows a user only by name. If that user was removed and the name was given out again, it may be another person. */
+async function skipReusedUserNames(client: ObjectClient, contents: BackupContents, steps: Step[]): Promise<Step[]> {
+  if (!steps.some(({ saved }) => saved.resource === ROLE_BINDINGS)) return steps;
+  const { items: users } = await client.list(resources.serviceAccounts, { namespace: USERS_NAMESPACE });
+  const reusedNames = users.flatMap(({ metadata: { name = '', uid } = {} }) => {
+    const earlier = findSaved(contents, 'core/serviceaccounts', USERS_NAMESPACE, name);
+    return earlier === undefined || earlier.metadata?.uid === uid ? [] : name;
+  });
+  return steps.map((step): Step => {
+    if (step.saved.resource !== ROLE_BINDINGS || !['create', 'replace'].includes(step.action)) return step;
+    const user = (step.manifest as RoleBinding).subjects?.find(
+      ({ namespace, name }) => namespace === USERS_NAMESPACE && reusedNames.includes(name),
+    );
+    if (user === undefined) return step;
+    const cause = `the user ${user.name} has been created anew since the backup`;
+    return step.action === 'replace'
+      ? { ...step, action: 'keep', note: cause }
+      : { ...step, action: 'skip', problem: `${cause}; if it is the same person, run nestor user grant` };
+  });
 }
 
 /** Throws a UserError if the part cannot be restored into `found`, the namespace of that name in the cluster. */
@@ -105,9 +158,10 @@ async function listByName(client: ObjectClient, path: string): Promise<Map<unkno
   return list && new Map(list.items.map((item) => [item.metadata?.name, item]));
 }
 
-function select({ objects, volumes }: BackupContents, part: Part): Pick<Step, 'saved' | 'manifest'>[] {
+function select(contents: BackupContents, part: Part): Pick<Step, 'saved' | 'manifest'>[] {
+  const { objects, volumes } = contents;
   const namespaceOf = ({ resource, object: { metadata } }: SavedObject): string =>
-    (resource === 'core/namespaces' ? metadata?.name : metadata?.namespace) ?? '';
+    (resource === NAMESPACES ? metadata?.name : metadata?.namespace) ?? '';
   const claims = objects.filter(({ resource }) => resource === CLAIMS);
   if ('namespace' in part) {
     return matching(objects, namespaceOf, part.namespace, 'namespace')
@@ -121,8 +175,10 @@ function select({ objects, volumes }: BackupContents, part: Part): Pick<Step, 's
       return { saved, manifest: { ...manifest, metadata: { ...manifest.metadata, name: part.as.name } } };
     });
   }
-  const nodeOf = ({ object }: SavedObject): string =>
-    volumes.find(({ name }) => name === (object as PersistentVolumeClaim).spec?.volumeName)?.node ?? '';
+  const nodeOf = ({ object }: SavedObject): string => {
+    const bound = savedVolumeOf(contents, object)?.metadata?.name;
+    return volumes.find(({ name }) => name === bound)?.node ?? '';
+  };
   return matching(claims, nodeOf, part.node, 'volumes of the machine').map((saved) => ({
     saved,
     manifest: toManifest(saved, namespaceOf(saved)),

@@ -5,7 +5,7 @@ import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type AdministratorOptions, asAdministrator, toUserError } from '#cluster';
 import { type UploadedImage } from '#images/pins';
-import { errorMessage, formatBytes, groupBy, ignoring, terminalText, UserError } from '#machinery';
+import { errorMessage, formatBytes, groupBy, ignoring, UserError } from '#machinery';
 import { removeDirectory, roomIn } from '#host';
 import { stagingOf, unpack } from '#snapshot';
 import { alignColumns } from '#terminal';
@@ -18,8 +18,9 @@ import { type BackupReader, readContents } from './backup-contents';
 import { checkUnused, ClaimRestorer, type ClaimStep, type Transfer } from './claims';
 import { continueNamespace } from './continue-namespace';
 import { RestoreMachines } from './machines';
-import { CLAIMS, UPLOADED_IMAGES } from './object-rules';
+import { CLAIMS, NAMESPACES, UPLOADED_IMAGES } from './object-rules';
 import { checkNamespace, describeObject, type Part, planObjects, type Step } from './plan';
+import { writeNamespace } from './team-limits';
 import { writeObjects } from './write-objects';
 
 export interface RestoreRequest extends Pick<AdministratorOptions, 'onBehalfOf'> {
@@ -80,12 +81,11 @@ async function restore(
     if (request.toNode !== undefined && transfers.length === 0)
       say('--to-node has no effect, because no data of a volume is restored.');
     await checkRoom(server, transfers);
-    const newClaims = steps.filter(({ transfer, action }) => transfer !== undefined && action !== 'fill');
-    await checkClaimQuotas(
-      client,
-      newClaims.map(({ manifest }) => manifest),
+    const newClaims = steps.flatMap(({ transfer, action, manifest }) =>
+      transfer && action !== 'fill' ? manifest : [],
     );
-    say(alignColumns(steps.map((step) => [step.action, terminalText(describeObject(step)), step.note ?? ''])));
+    await checkClaimQuotas(client, newClaims);
+    say(alignColumns(steps.map((step) => [step.action, describeObject(step), step.note ?? ''])));
     const actions = steps.map(({ action }) => action);
     const problems = steps.flatMap((step) => (step.problem ? `${describeObject(step)}: ${step.problem}` : []));
     if (request.dryRun) return { actions, problems };
@@ -97,26 +97,24 @@ async function restore(
     if (trees.size > 0)
       await read((archive) => unpack(archive, server.directory, (problem) => problems.push(problem), trees));
     advice = 'The restore is not complete. Run the command again to complete it.';
-    const isFirst = ({ saved }: Step): boolean => saved.resource === 'core/namespaces';
-    problems.push(...(await writeObjects(client, steps.filter(isFirst), signal)));
-    for (const step of steps.filter(isFirst)) await continueNamespace(client, step, contents.createdAt);
-    for (const [index, step] of steps.entries()) {
+    signal.throwIfAborted();
+    const rest = await writeNamespace(client, steps);
+    const namespace = steps.find(({ saved }) => saved.resource === NAMESPACES);
+    if (namespace !== undefined) await continueNamespace(client, namespace, contents.createdAt);
+    // The namespace may have got its quota only now, and no claim must be deleted whose successor would be refused.
+    await checkClaimQuotas(client, newClaims);
+    for (const [index, step] of rest.entries()) {
       signal.throwIfAborted();
       if (step.transfer !== undefined)
-        steps[index] = await claims.restore(step, step.transfer, join(unpacked, step.transfer.volume.tree), say);
+        rest[index] = await claims.restore(step, step.transfer, join(unpacked, step.transfer.volume.tree), say);
     }
     if (images.length > 0) {
       const manifests = images.map(({ manifest }) => manifest as UploadedImage);
       await restoreUploads(server.directory, join(unpacked, imageTree), manifests, request);
     }
-    problems.push(
-      ...(await writeObjects(
-        client,
-        steps.filter((step) => !isFirst(step) && !images.includes(step)),
-        signal,
-      )),
-    );
-    for (const step of steps)
+    const objects = rest.filter((step) => !images.includes(step));
+    problems.push(...(await writeObjects(client, objects, signal)));
+    for (const step of rest)
       if (step.transfer !== undefined && step.action === 'create') await claims.waitUntilBound(step);
     return { actions, problems };
   } catch (cause) {

@@ -1,6 +1,6 @@
 import { type ObjectClient, type RawCall } from '#client';
 import { errorMessage, hasReason, ignoring, type KubernetesObject, pollUntil, systemClock } from '#machinery';
-import { CLAIMS } from './object-rules';
+import { CLAIMS, isBoundClaim, NAMESPACES } from './object-rules';
 import { describeObject, type Step } from './plan';
 
 /** Marks an object until it has its owners and field managers again, so that the next run completes it after an interruption. */
@@ -9,30 +9,30 @@ const unfinishedLabel = 'backup.nestor.dev/unfinished';
 const QUOTA_WAIT = { timeoutMs: 10_000, intervalMs: 200 };
 
 /**
- * Creates and replaces the objects. Goes on after one that the API refuses, unless it is a Namespace or a claim: workloads would then
+ * Creates and replaces the objects. Goes on after one that the API refuses, unless it is a Namespace or a claim that had a volume: workloads would then
  * start with empty volumes.
  * @returns a message for each refused object
  */
 export async function writeObjects(
   client: ObjectClient,
   steps: readonly Step[],
-  signal: AbortSignal,
+  signal?: AbortSignal,
 ): Promise<string[]> {
   const failures: string[] = [];
   /** The objects in the cluster, by their UIDs in the backup. */
   const restored = new Map<string | undefined, KubernetesObject | undefined>();
   for (const step of steps) {
-    signal.throwIfAborted();
+    signal?.throwIfAborted();
     try {
       restored.set(step.saved.object.metadata?.uid, await write(client, step));
     } catch (error) {
-      if ([CLAIMS, 'core/namespaces'].includes(step.saved.resource) || hasReason(error, 'ServiceUnavailable'))
-        throw error;
+      const isEssential = step.saved.resource === NAMESPACES || isBoundClaim(step.saved);
+      if (isEssential || hasReason(error, 'ServiceUnavailable')) throw error;
       failures.push(`${describeObject(step)}: ${errorMessage(error)}`);
     }
   }
   for (const step of steps) {
-    signal.throwIfAborted();
+    signal?.throwIfAborted();
     const { uid, ownerReferences = [], managedFields } = step.saved.object.metadata ?? {};
     if (restored.get(uid)?.metadata?.labels?.[unfinishedLabel] === undefined) continue;
     // The garbage collector would delete an object whose owner is missing, so such references are dropped.
@@ -68,7 +68,7 @@ async function write(client: ObjectClient, step: Step): Promise<KubernetesObject
     try {
       const create = (): Promise<KubernetesObject> => send('POST', step.collection, { ...manifest, metadata });
       const claim =
-        saved.resource === CLAIMS && (await pollUntil(systemClock, QUOTA_WAIT, () => ignoring(create(), 'Forbidden')));
+        isBoundClaim(saved) && (await pollUntil(systemClock, QUOTA_WAIT, () => ignoring(create(), 'Forbidden')));
       return claim || (await create());
     } catch (error) {
       if (!hasReason(error, 'AlreadyExists')) throw error;

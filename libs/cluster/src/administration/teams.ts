@@ -118,18 +118,24 @@ export class ClusterTeams {
       if (jsonEquals(defaultRequest, {})) await ignoring(this.client.delete(resources.limitRanges, key), 'NotFound');
       else await this.write(resources.limitRanges, { metadata: key, spec: { limits } });
       await this.write(resources.resourceQuotas, { metadata: key, spec: { hard } });
-      const isInEffect = await pollUntil(systemClock, { timeoutMs: WAIT_SECONDS * 1000, intervalMs: 100 }, async () => {
-        const { spec, status } = (await this.quotaOf(namespace)) ?? {};
-        return (
-          jsonEquals(spec?.hard ?? {}, status?.hard ?? {}) &&
-          ignoring(this.client.get(resources.networkPolicies, key), 'NotFound')
-        );
-      });
-      if (!isInEffect)
-        throw new UserError(
-          `the quota and network policy of ${namespace} are not in effect after ${WAIT_SECONDS} s; check with nestor status that all servers are healthy and have this version`,
-        );
+      await this.waitUntilInEffect(namespace);
     }
+  }
+
+  /** Waits for the controllers to count the quota of a team's namespace, and to create its network policy. Fails with a UserError. */
+  async waitUntilInEffect(namespace: string): Promise<void> {
+    const key = { namespace, name: teamNames.object };
+    const isInEffect = await pollUntil(systemClock, { timeoutMs: WAIT_SECONDS * 1000, intervalMs: 100 }, async () => {
+      const { spec, status } = (await this.quotaOf(namespace)) ?? {};
+      return (
+        jsonEquals(spec?.hard ?? {}, status?.hard ?? {}) &&
+        ignoring(this.client.get(resources.networkPolicies, key), 'NotFound')
+      );
+    });
+    if (!isInEffect)
+      throw new UserError(
+        `the quota and network policy of ${namespace} are not in effect after ${WAIT_SECONDS} s; check with nestor status that all servers are healthy and have this version`,
+      );
   }
 
   /** Takes namespaces out of their team. They keep their contents, and their Pod Security level, without which their users could take over a machine. */
