@@ -73,7 +73,7 @@ async function resume(
   const record = JSON.parse(text ?? 'null') as RestoreRecord | null;
   if (record?.url !== url)
     throw new UserError(
-      'this machine is a server; a restore needs an empty one. nestor server leave --force --delete-volumes empties it',
+      'this machine is a server; a restore needs an empty one. If only the store is lost, nestor server recover --from-backup keeps the volumes. Otherwise nestor server leave --force --delete-volumes empties it; a backup of the store cannot bring those volumes back',
     );
   if (options.dryRun) return dialog.say(`This completes the interrupted restore of ${url}.\n${dryRunNote}`);
   await resumeServer(dialog, directory, options, signal, () => finish(dialog, directory, record));
