@@ -265,3 +265,15 @@ describe('a replicated volume', () => {
     expect(names).toEqual([replicated.databaseClaim, `${replicated.databaseClaim}-replaced`]);
   });
 });
+
+it('refuses an outdated plan for a volume that another command has given to a claim', async () => {
+  createCluster();
+  whileWaiting(runControllers);
+  const outdated = await plan({ volume: 'old', as: 'shop/other' });
+  await adopt();
+  const uid = cluster.get(claims, 'shop/db')?.metadata?.uid;
+  cluster.edit(volumes, 'old', ({ spec }) => (spec!.claimRef!.uid = uid));
+
+  await expect(applyAdoption(cluster.client, outdated)).rejects.toThrow('belongs to the claim shop/db by now');
+  expect(cluster.get(volumes, 'old')?.spec?.claimRef).toMatchObject({ name: 'db', uid });
+});

@@ -4,7 +4,7 @@ import { type PersistentVolume, type Pod, resources, type StorageClass } from '#
 import { type ObjectClient } from '#client';
 import { controllerOf, type DeepReadonly, ignoring, type ObjectKey, objectKey, parseKey, UserError } from '#machinery';
 import { isPodTerminal } from '#pods';
-import { localPath, volumeAnnotations } from '#volumes';
+import { areBound, localPath, volumeAnnotations } from '#volumes';
 import { newPersistentVolume, parsePolicy, replicated, replicatedVolumes } from '#volumes/replicated';
 import { findPersistentVolume, readReservation } from '../../volume-objects/bound-volumes';
 import { checkClaimQuotas } from '../../volume-objects/claim-quotas';
@@ -79,6 +79,11 @@ class LocalClusterAdoption {
       throw new UserError(
         `the PersistentVolume ${this.volume.name} is being deleted; run the command again when it is gone`,
       );
+    // The plan may have waited for a confirmation, while another command gave the volume to a claim.
+    const { namespace: ownerNamespace = '', name: ownerName } = existing?.spec?.claimRef ?? {};
+    const owner = ownerName ? await findClaim(client, { namespace: ownerNamespace, name: ownerName }) : undefined;
+    if (areBound(owner, existing))
+      throw new UserError(`the volume ${this.volume.name} belongs to the claim ${ownerNamespace}/${ownerName} by now`);
     const storageClass = await this.chooseClass(existing?.spec?.storageClassName ?? old?.spec?.storageClassName);
     const [storageClassName, capacity] = [storageClass.metadata?.name, { storage: plan.size }];
     const claim = successorOf(key, old, {
