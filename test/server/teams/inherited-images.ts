@@ -2,12 +2,18 @@
 import { nameOnNode, pinAnnotation } from '#images/pins';
 import { eventually } from '../../tools/eventually';
 import { type ServersLab, START_MS } from '../servers-lab';
+import { type Step } from './step';
 
 const namespace = 'preview';
 const image = 'local.test/source:1';
 
-/** Needs the server host1 and the laptop host2. Adds the teams `former` and `later`, and removes them again. */
-export async function expectNoInheritedImages(lab: ServersLab): Promise<void> {
+export const inheritedImages: Step = {
+  name: "gives a namespace that is created again none of the former team's images",
+  run: ({ lab }) => expectNoInheritedImages(lab),
+};
+
+/** Adds the teams `former` and `later`, and removes them again. */
+async function expectNoInheritedImages(lab: ServersLab): Promise<void> {
   const directory = `${lab.directory}/${namespace}`;
   const member = (script: string) => lab.sh('host2', `cd ${directory}; export KUBECONFIG=$PWD/kubeconfig\n${script}`);
   const addTeam = (team: string) =>

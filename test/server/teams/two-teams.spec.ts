@@ -7,10 +7,12 @@ import { isLong, seed } from '../../tools/run-settings';
 import { signInFromLaptop } from '../laptop';
 import { ServersLab, START_MS } from '../servers-lab';
 import { carelessActions, composeScript } from './careless-actions';
+import { describeForeignClaims } from './foreign-claims';
+import { inheritedImages } from './inherited-images';
 import { reusedNamespace } from './reused-names';
 import { type Step, type TwoTeams } from './step';
 
-const steps: readonly Step[] = [reusedNamespace];
+const steps: readonly Step[] = [inheritedImages, reusedNamespace];
 
 /** The cause of each refusal, with its way out. */
 const refusals = [
@@ -232,6 +234,8 @@ describeWith(['nats', 'root', 'nft', 'ip', 'busybox', 'pebble', 'postgres'], 'tw
       expect(site).toMatch(/^ssh\nshop\nshop\n.*BEGIN CERTIFICATE/s);
       expect(data).toMatch(/^orders\n./);
     });
+
+    describeForeignClaims({ administrator: (script) => lab.sh('host1', script), member });
 
     it.each(new Random(seed).shuffled(steps).map((step) => [step.name, step] as const))('%s', async (_, step) => {
       const admin = (script: string): Promise<string> => lab.sh('host1', script);
