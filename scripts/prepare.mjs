@@ -5,20 +5,23 @@
 //   node scripts/prepare.mjs --no-wait         leave the bundle of a first build to a process in the background
 //   node scripts/prepare.mjs --generate-only   stop after the generated sources
 //   node scripts/prepare.mjs --with-packages   also write dist/packages, and the types of nestor/testing
+//   node scripts/prepare.mjs --exclusive       wait for all test runs, because the caller will replace dist
 //   node scripts/prepare.mjs --package         the same for npm, which has installed the dependencies
 import { spawnSync } from 'node:child_process';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { install } from './install.mjs';
 import { bundleInBackground, pendingFile, waitForBundle } from './pending-bundle.mjs';
-import { digest, files, once, reportFailure, root, run } from './steps.mjs';
+import { digest, files, isDone, once, reportFailure, root, run } from './steps.mjs';
 import { describeThirdParty, readInputs } from './third-party.mjs';
+import { lockCheckout, waitForTestRuns } from './turns.mjs';
 
 const has = (flag) => process.argv.includes(flag);
 const at = (path) => join(root, path);
 const runScript = (what, script) => run(what, process.execPath, [at(script)]);
 const lock = at('package-lock.json');
 const page = at('apps/dashboard/ui');
+const pageBuilder = 'scripts/dashboard-page.mjs';
 
 function generateApi() {
   const key = digest([...files(at('tools/generate-api')), lock], true);
@@ -35,12 +38,44 @@ function generateGrpc() {
   );
 }
 
-function bundlePage() {
-  const builder = 'scripts/dashboard-page.mjs';
+function describePageStep() {
   const sources = [...files(page)].filter((path) => !/[.]spec[.]tsx?$/.test(path));
-  const key = `${digest([...sources, at(builder)], false)} ${digest([lock], true)}`;
-  return once('dashboard-page', key, [at('dist/apps/dashboard/ui/index.html')], () =>
-    runScript('bundling the dashboard', builder),
+  const key = `${digest([...sources, at(pageBuilder)], false)} ${digest([lock], true)}`;
+  return ['dashboard-page', key, [at('dist/apps/dashboard/ui/index.html')]];
+}
+
+function bundlePage() {
+  return once(...describePageStep(), () => runScript('bundling the dashboard', pageBuilder));
+}
+
+function listSources() {
+  return [...files(at('apps'), at('libs'))].filter(
+    (path) => !path.startsWith(page + sep) && /(?<![.]spec)[.]ts$|[.]pl$/.test(path),
+  );
+}
+
+function describeCodeStep(sources) {
+  const builders = ['.swcrc', 'scripts/compile.mjs', 'scripts/bundle.mjs'].map(at);
+  // The compiled code in `dist` is only valid for one version of Node.
+  const key = `${process.version} ${digest([...sources, ...builders], false)} ${digest([lock], true)}`;
+  return ['build', key, [at('dist')]];
+}
+
+/**
+ * A bundle that failed in the background leaves the first file. `nest build` and `nest start` leave the second one, with programs that do
+ * not use the bundle.
+ */
+function isDistSpoiled() {
+  return [pendingFile, at('dist/apps/nestor/main.js.map')].some(existsSync);
+}
+
+function willChangeDist() {
+  if (has('--generate-only')) return false;
+  return (
+    has('--exclusive') ||
+    isDistSpoiled() ||
+    !isDone(...describeCodeStep(listSources())) ||
+    !isDone(...describePageStep())
   );
 }
 
@@ -66,16 +101,9 @@ function recordCommit() {
 async function build() {
   // Later builds wait for the bundle, since only a process that runs from the bundle survives the next build.
   const bundlesLater = has('--no-wait') && !existsSync(at('dist'));
-  // A bundle that failed in the background leaves the first file. `nest build` and `nest start` leave the second one, with programs that
-  // do not use the bundle.
-  if ([pendingFile, at('dist/apps/nestor/main.js.map')].some(existsSync)) rmSync(at('dist'), { recursive: true });
-  const sources = [...files(at('apps'), at('libs'))].filter(
-    (path) => !path.startsWith(page + sep) && /(?<![.]spec)[.]ts$|[.]pl$/.test(path),
-  );
-  const builders = ['.swcrc', 'scripts/compile.mjs', 'scripts/bundle.mjs'].map(at);
-  // The compiled code in `dist` is only valid for one version of Node.
-  const key = `${process.version} ${digest([...sources, ...builders], false)} ${digest([lock], true)}`;
-  const code = once('build', key, [at('dist')], async () => {
+  if (isDistSpoiled()) rmSync(at('dist'), { recursive: true });
+  const sources = listSources();
+  const code = once(...describeCodeStep(sources), async () => {
     // `once` calls this synchronously, so the steps below find their old outputs removed.
     rmSync(at('dist'), { recursive: true, force: true });
     await runScript('compiling', 'scripts/compile.mjs');
@@ -89,6 +117,9 @@ async function build() {
 }
 
 try {
+  // Before the lock, which the suites of those runs may need.
+  await waitForTestRuns(willChangeDist);
+  await lockCheckout();
   await waitForBundle();
   if (!has('--package')) await install({ isLight: has('--light') });
   await Promise.all([generateApi(), generateGrpc()]);

@@ -54,10 +54,16 @@ export function digest(paths, byContent) {
   return hash.digest('hex');
 }
 
-/** Runs `action` unless it has already succeeded with the same key and its outputs exist. */
-export async function once(name, key, outputs, action) {
+/** Whether a step has already succeeded with the same key, and its outputs exist. */
+export function isDone(name, key, outputs) {
   const stamp = join(stamps, name);
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === key && outputs.every((path) => existsSync(path))) return;
+  return existsSync(stamp) && readFileSync(stamp, 'utf8') === key && outputs.every((path) => existsSync(path));
+}
+
+/** Runs `action` unless the step is done. */
+export async function once(name, key, outputs, action) {
+  if (isDone(name, key, outputs)) return;
+  const stamp = join(stamps, name);
   // An interrupted action must not count as done.
   rmSync(stamp, { force: true });
   await action();
