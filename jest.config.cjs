@@ -62,6 +62,8 @@ const shared = {
   modulePathIgnorePatterns: ['<rootDir>/dist/', '<rootDir>/test/peers/real-software/pepr/'],
 };
 
+const skipUnmetNeeds = '<rootDir>/tools/test-runner/skip-unmet-needs.ts';
+
 module.exports = {
   projects: [
     {
@@ -75,10 +77,15 @@ module.exports = {
       ...shared,
       displayName: 'e2e',
       testMatch: ['<rootDir>/test/**/*.spec.ts'],
-      setupFilesAfterEnv: [...shared.setupFilesAfterEnv, '<rootDir>/test/tools/patience.ts'],
+      setupFilesAfterEnv: [...shared.setupFilesAfterEnv, skipUnmetNeeds, '<rootDir>/test/tools/patience.ts'],
     },
     // Suites that only `npm run test:long` runs.
-    { ...shared, displayName: 'long', testMatch: ['<rootDir>/test/**/*.long.ts'] },
+    {
+      ...shared,
+      displayName: 'long',
+      testMatch: ['<rootDir>/test/**/*.long.ts'],
+      setupFilesAfterEnv: [...shared.setupFilesAfterEnv, skipUnmetNeeds],
+    },
   ],
   // Workers keep memory of every suite they have run. A new one starts before that slows them down.
   workerIdleMemoryLimit: '1GB',

@@ -1,9 +1,9 @@
+/** @needs root */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createCa, issueCertificate, type KeyPair } from '#pki';
 import { NestorCluster } from '../tools/nestor';
-import { describeWith } from '../tools/requirements';
 
 /** The extension API server, in a namespace where it can read whose certificates identify the API server. */
 function manifests(ca: KeyPair, serving: KeyPair): object {
@@ -70,7 +70,7 @@ function manifests(ca: KeyPair, serving: KeyPair): object {
   return { apiVersion: 'v1', kind: 'List', items };
 }
 
-describeWith(['root', 'ip', 'nft'], 'an extension API server in a pod', () => {
+describe('an extension API server in a pod', () => {
   const cluster = new NestorCluster({ runtime: 'native' });
   const kubectl = (command: string): Promise<string> => cluster.kubectl(...command.split(' '));
 

@@ -1,10 +1,10 @@
+/** @needs root */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
-import { describeWith } from '../tools/requirements';
 import { onlyInLongRun } from '../tools/run-settings';
 
 describe('a cluster whose writes are refused by what users have stored', () => {
@@ -44,7 +44,7 @@ describe('a cluster whose writes are refused by what users have stored', () => {
 });
 
 function describeFullDisk(ha: boolean): void {
-  describeWith(['root'], `a cluster${ha ? ' with --ha' : ''} on a full disk`, () => {
+  describe(`a cluster${ha ? ' with --ha' : ''} on a full disk`, () => {
     const disk = join(tmpdir(), `nestor-disk-${process.pid}-${ha}`);
     beforeAll(() => mkdirSync(disk));
     const cluster = new NestorCluster({ runtime: 'fake', ha, home: join(disk, 'data'), env: { HOME: `${disk}-user` } });

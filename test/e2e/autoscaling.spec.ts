@@ -1,9 +1,7 @@
-/** @needs any-runtime little-cpu */
+/** @needs any-runtime */
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 import { container } from '../tools/pod-lab';
-import { describeWith } from '../tools/requirements';
-import { podRuntimeNeeds } from '../tools/run-settings';
 
 /** Uses a fifth of a CPU until /tmp/idle exists. */
 const load = `const { existsSync } = require('node:fs');
@@ -34,7 +32,7 @@ function manifests(): object {
   return { apiVersion: 'v1', kind: 'List', items };
 }
 
-describeWith(podRuntimeNeeds, 'a HorizontalPodAutoscaler', () => {
+describe('a HorizontalPodAutoscaler', () => {
   const cluster = new NestorCluster();
   beforeAll(() => cluster.up());
   afterAll(() => cluster.purge());

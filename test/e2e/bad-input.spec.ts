@@ -1,4 +1,3 @@
-/** @needs little-cpu */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';

@@ -8,8 +8,6 @@ import { eventually } from '../tools/eventually';
 import { KubernetesApi } from '../tools/kubernetes-api';
 import { NestorCluster } from '../tools/nestor';
 import { Probe, ProbePods } from '../tools/probe-pods';
-import { describeWith } from '../tools/requirements';
-import { podRuntimeNeeds } from '../tools/run-settings';
 import { StubResolver } from '../tools/stub-resolver';
 
 const DOMAIN = 'default.svc.cluster.local';
@@ -19,7 +17,7 @@ const NO_DATA = 'ENODATA';
 const hasIpv6 = existsSync('/proc/net/if_inet6') && readFileSync('/proc/net/if_inet6', 'utf8') !== '';
 const many = Array.from({ length: 60 }, (_, i) => `203.0.113.${i + 1}`);
 
-describeWith(podRuntimeNeeds, 'cluster DNS', () => {
+describe('cluster DNS', () => {
   const directory = mkdtempSync(join(tmpdir(), 'nestor-resolver-'));
   const resolvConf = join(directory, 'resolv.conf');
   const resolver = new StubResolver(`127.53.${process.pid % 250}.1`, {

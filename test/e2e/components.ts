@@ -8,7 +8,7 @@ import { ManagedProcess } from '../tools/managed-process';
 import { eventually } from '../tools/eventually';
 import { freePorts } from '../tools/free-ports';
 import { NestorCluster } from '../tools/nestor';
-import { describeWith, has } from '../tools/requirements';
+import { describeOptional, has } from '../tools/requirements';
 
 const web = `
 apiVersion: apps/v1
@@ -345,8 +345,9 @@ export function describeComponents(cluster: NestorCluster): void {
     await test();
   };
   for (const { name } of components) {
-    const needs = ['dashboard', 'logs'].includes(name) ? (['postgres'] as const) : [];
-    describeWith(needs, name, () => it('works', () => testComponent(name)));
+    const declareTest = (): void => it('works', () => testComponent(name));
+    if (['dashboard', 'logs'].includes(name)) describeOptional(['postgres'], name, declareTest);
+    else describe(name, declareTest);
   }
 }
 

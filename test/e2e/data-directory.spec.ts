@@ -1,3 +1,4 @@
+/** @needs root */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -16,7 +17,6 @@ import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 import { RawApi } from '../tools/raw-api';
-import { describeWith } from '../tools/requirements';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';
 const alreadyRuns = 'A cluster is already running here.';
@@ -221,7 +221,7 @@ describe('a snapshot of a cluster without store members', () => {
   });
 });
 
-describeWith(['root'], 'a data directory on a separate file system', () => {
+describe('a data directory on a separate file system', () => {
   const home = mkdtempSync(join(tmpdir(), 'nestor-e2e-'));
   const cluster = new NestorCluster({ runtime: 'fake', home: join(home, 'data') });
   const filler = join(home, 'filler');

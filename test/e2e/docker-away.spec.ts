@@ -1,4 +1,4 @@
-/** @needs docker */
+/** @needs root docker */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { SocketProxy } from '../engine/runtime/socket-proxy';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
-import { describeWith } from '../tools/requirements';
 
 const nowhere = { DOCKER_HOST: 'unix:///nonexistent/docker.sock' };
 const deployment = {
@@ -35,7 +34,7 @@ async function readiness(cluster: NestorCluster): Promise<string> {
   return cluster.kubectl('get', 'nodes', '-o', `jsonpath=${path}`);
 }
 
-describeWith(['docker', 'root'], 'a stopped Docker engine', () => {
+describe('a stopped Docker engine', () => {
   let proxy: SocketProxy;
   let cluster: NestorCluster;
 

@@ -1,4 +1,4 @@
-/** @needs little-cpu */
+/** @needs root */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,8 +8,7 @@ import { eventually } from '../tools/eventually';
 import { KubernetesApi } from '../tools/kubernetes-api';
 import { NestorCluster } from '../tools/nestor';
 import { container, PodLab } from '../tools/pod-lab';
-import { describeWith } from '../tools/requirements';
-import { onlyInLongRun, podRuntimeNeeds } from '../tools/run-settings';
+import { onlyInLongRun } from '../tools/run-settings';
 
 const MiB = 2 ** 20;
 const sleep = 'sleep 9999';
@@ -18,7 +17,7 @@ const claimSpec = (storage: string) => ({ accessModes: ['ReadWriteOnce'], resour
 jest.setTimeout(120_000);
 
 // The disk has 600 MiB, so its threshold is 90 MiB, and it is low below 180 MiB.
-describeWith(['root', ...podRuntimeNeeds], 'a node whose disk one workload fills', () => {
+describe('a node whose disk one workload fills', () => {
   const disk = mkdtempSync(join(tmpdir(), 'nestor-e2e-'));
   // A node with a reservation treats its disk as a server does.
   const env = { SYSTEM_RESERVED: 'pid=1', ENFORCE_NODE_ALLOCATABLE: 'none' };

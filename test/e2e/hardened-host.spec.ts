@@ -1,12 +1,12 @@
+/** @needs root */
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { KubernetesApi } from '../tools/kubernetes-api';
 import { NestorCluster } from '../tools/nestor';
 import { container, idle, PodLab } from '../tools/pod-lab';
-import { describeWith } from '../tools/requirements';
 
-describeWith(['root', 'ip', 'nft'], 'pods on a host with a strict umask and a locale that is not installed', () => {
+describe('pods on a host with a strict umask and a locale that is not installed', () => {
   const cluster = new NestorCluster({ runtime: 'native', env: { LC_ALL: 'xx_XX.UTF-8' } }, 'v36');
   let api: KubernetesApi;
   let lab: PodLab;
@@ -50,7 +50,7 @@ describeWith(['root', 'ip', 'nft'], 'pods on a host with a strict umask and a lo
 
 const memfdSetting = '/proc/sys/vm/memfd_noexec';
 
-describeWith(['root'], 'the launcher with vm.memfd_noexec', () => {
+describe('the launcher with vm.memfd_noexec', () => {
   const launcher = join(__dirname, '../../libs/runtime/src/native/launcher/perl/launcher.pl');
   /** The setting belongs to a PID namespace. */
   const runWith = (value: number): string => {

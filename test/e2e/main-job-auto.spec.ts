@@ -1,12 +1,12 @@
-/** @needs only-node */
+/** @needs only-node containers */
 import { NestorCluster } from '../tools/nestor';
-import { describeWith, has } from '../tools/requirements';
+import { has } from '../tools/requirements';
 import { describeComponents } from './components';
 import { dockerMachine, nativeMachine } from './machines';
 import { describeMainJob } from './main-job';
 
 // Part of `npm test`: requires only Node, npm and Debian's essential packages, and uses the default runtime of `nestor up`.
-describeWith(['containers'], 'a Deployment from apply to purge, on the default runtime', () => {
+describe('a Deployment from apply to purge, on the default runtime', () => {
   const cluster = new NestorCluster({ runtime: 'auto', ingress: true });
 
   describe('each component', () => {

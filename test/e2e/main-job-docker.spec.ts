@@ -1,12 +1,11 @@
-/** @needs docker */
+/** @needs root docker */
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
-import { describeWith } from '../tools/requirements';
 import { describeExamples } from './examples';
 import { dockerMachine } from './machines';
 import { describeMainJob } from './main-job';
 
-describeWith(['docker', 'root'], 'a Deployment from apply to purge, on Docker', () => {
+describe('a Deployment from apply to purge, on Docker', () => {
   const cluster = new NestorCluster({ runtime: 'docker' });
 
   describe('the examples', () => {

@@ -1,9 +1,9 @@
+/** @needs root crun runc */
 import { rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NestorCluster } from '../tools/nestor';
 import { linkPrograms } from '../tools/programs';
-import { describeWith, type Requirement } from '../tools/requirements';
 import { isLong, onlyInLongRun } from '../tools/run-settings';
 import { describeBadPods } from './bad-pods';
 import { describeExamples } from './examples';
@@ -11,21 +11,19 @@ import { nativeMachine } from './machines';
 import { describeMainJob } from './main-job';
 
 /** Each machine lacks some programs (`missing`), which determines the OCI runtime that Nestor uses (`made`). */
-const machines: readonly { id: string; name: string; needs: readonly Requirement[]; missing: RegExp; made: RegExp }[] =
-  [
-    { id: 'crun', name: 'crun', needs: ['crun'], missing: /^docker/, made: /Runtime +native \(crun \d/ },
-    { id: 'runc', name: 'runc', needs: ['runc'], missing: /^(docker.*|crun)$/, made: /Runtime +native \(runc \d/ },
-    {
-      id: 'own',
-      name: "Nestor's launcher",
-      needs: [],
-      missing: /^(docker.*|crun|runc|conmon)$/,
-      made: /Runtime +native \(launcher \d/,
-    },
-  ];
+const machines: readonly { id: string; name: string; missing: RegExp; made: RegExp }[] = [
+  { id: 'crun', name: 'crun', missing: /^docker/, made: /Runtime +native \(crun \d/ },
+  { id: 'runc', name: 'runc', missing: /^(docker.*|crun)$/, made: /Runtime +native \(runc \d/ },
+  {
+    id: 'own',
+    name: "Nestor's launcher",
+    missing: /^(docker.*|crun|runc|conmon)$/,
+    made: /Runtime +native \(launcher \d/,
+  },
+];
 
-function describeMachine({ id, needs, missing, made }: (typeof machines)[number]): void {
-  describeWith(['root', 'ip', 'nft', ...needs], 'a Deployment from apply to purge, on the native runtime', () => {
+function describeMachine({ id, missing, made }: (typeof machines)[number]): void {
+  describe('a Deployment from apply to purge, on the native runtime', () => {
     const programs = join(tmpdir(), `nestor-programs-${process.pid}-${id}`);
     const cluster = new NestorCluster({ runtime: 'native', env: { PATH: programs } }, 'v36');
     beforeAll(() => linkPrograms(programs, missing));

@@ -1,4 +1,4 @@
-/** @needs little-cpu */
+/** @needs root prometheus */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { compareText } from '#machinery';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
-import { describeWith } from '../tools/requirements';
 
 const example = join(__dirname, '../../examples/monitoring');
 const images = ['prom/prometheus:v3.5.0', 'prom/alertmanager:v0.28.1'];
@@ -28,7 +27,7 @@ async function ask<T>(path: string): Promise<T> {
 const query = async (expression: string): Promise<readonly { readonly metric: Readonly<Record<string, string>> }[]> =>
   (await ask<{ result: [] }>(`query?query=${encodeURIComponent(expression)}`)).result;
 
-describeWith(['prometheus', 'root', 'ip', 'nft'], 'examples/monitoring', () => {
+describe('examples/monitoring', () => {
   const cluster = new NestorCluster({ runtime: 'native', env: { PROMETHEUS_URL: 'http://127.0.0.1:30090' } });
 
   beforeAll(async () => {

@@ -1,10 +1,10 @@
+/** @needs nats */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
-import { describeWith } from '../tools/requirements';
 import { freePort } from '../tools/free-ports';
 
-describeWith(['nats'], 'a cluster that uses NATS', () => {
+describe('a cluster that uses NATS', () => {
   let broker: ChildProcess;
   let port: number;
   let cluster: NestorCluster;

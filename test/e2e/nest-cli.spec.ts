@@ -1,3 +1,4 @@
+/** @needs nats */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -10,7 +11,6 @@ import { WebSocket } from 'ws';
 import { NatsServer } from '../processes/bus/nats-server';
 import { eventually } from '../tools/eventually';
 import { freePorts } from '../tools/free-ports';
-import { describeWith } from '../tools/requirements';
 
 const root = join(__dirname, '../..');
 const nest = 'node_modules/@nestjs/cli/bin/nest.js';
@@ -19,7 +19,7 @@ const START_MS = 300_000;
 
 jest.setTimeout(3 * START_MS);
 
-describeWith(['nats'], 'the commands for contributors', () => {
+describe('the commands for contributors', () => {
   /** A copy of the sources, because other suites use this checkout's `dist`. */
   let copy: string;
   let nats: NatsServer;

@@ -1,4 +1,4 @@
-/** @needs docker */
+/** @needs root docker postgres */
 import { execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
 import { listenAddresses } from '../tools/listeners';
 import { NestorCluster } from '../tools/nestor';
-import { describeWith } from '../tools/requirements';
 import { UnprivilegedUser } from '../tools/unprivileged-user';
 import { containerMachine } from './machines';
 import { describeMainJob, nameOf } from './main-job';
@@ -45,7 +44,7 @@ spec:
   volumes: [{ name: token, secret: { secretName: token } }, { name: data, persistentVolumeClaim: { claimName: data } }]
 `;
 
-describeWith(['docker', 'root', 'nft', 'ip', 'postgres'], 'a cluster of a member of the group docker', () => {
+describe('a cluster of a member of the group docker', () => {
   const user = new UnprivilegedUser({ groups: ['docker'], hasAllPrograms: true });
   const cluster = new NestorCluster({ runtime: 'auto', user });
   const inPod = (script: string): Promise<string> => cluster.kubectl('exec', 'store', '--', 'sh', '-c', script);

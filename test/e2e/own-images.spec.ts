@@ -1,3 +1,4 @@
+/** @needs root */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pauseCode, staticElf, thisArchitecture } from '#images';
@@ -6,7 +7,6 @@ import { ForwardProxy } from '../engine/runtime/images/forward-proxy';
 import { digestOf, type MadeImage, makeImage, makeTar, mediaTypes } from '../engine/runtime/images/made-image';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
-import { describeWith } from '../tools/requirements';
 import { UnprivilegedUser } from '../tools/unprivileged-user';
 
 /** An image that runs until it is stopped. */
@@ -15,7 +15,7 @@ function imageWith(version: string): Promise<MadeImage> {
   return makeImage([[{ name: 'pause', content, mode: 0o755 }]], { Cmd: ['/pause'], Env: [`VERSION=${version}`] });
 }
 
-describeWith(['root'], "a user's own images, in a cluster without root", () => {
+describe("a user's own images, in a cluster without root", () => {
   const user = new UnprivilegedUser();
   const company = 'registry.company.test:5000';
   let cluster: NestorCluster;

@@ -1,9 +1,9 @@
+/** @needs root */
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CsiDriver } from '../../apps/node-agent/src/testing/csi-driver';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
-import { describeWith } from '../tools/requirements';
 
 const database = `
 apiVersion: apps/v1
@@ -63,7 +63,7 @@ spec:
   volumes: [{name: disk, persistentVolumeClaim: {claimName: disk}}]
 `;
 
-describeWith(['root', 'ip', 'nft'], 'persistent volumes, on the native runtime', () => {
+describe('persistent volumes, on the native runtime', () => {
   const cluster = new NestorCluster({ runtime: 'native', nodes: 2 });
   const kubectl = (command: string, ...more: string[]): Promise<string> =>
     cluster.kubectl(...command.split(' '), ...more);

@@ -1,18 +1,16 @@
-/** @needs any-runtime little-cpu */
+/** @needs any-runtime */
 import { type ContainerStatus } from '#api';
 import { compareText } from '#machinery';
 import { eventually } from '../tools/eventually';
 import { KubernetesApi } from '../tools/kubernetes-api';
 import { NestorCluster } from '../tools/nestor';
 import { container, idle, PodLab } from '../tools/pod-lab';
-import { describeWith } from '../tools/requirements';
-import { podRuntimeNeeds } from '../tools/run-settings';
 
 const first = (statuses: readonly ContainerStatus[] | undefined): ContainerStatus => statuses?.[0] as ContainerStatus;
 const never = { restartPolicy: 'Never' };
 const secondly = { periodSeconds: 1, failureThreshold: 1 };
 
-describeWith(podRuntimeNeeds, 'pod lifecycle', () => {
+describe('pod lifecycle', () => {
   const cluster = new NestorCluster();
   let api: KubernetesApi;
   let lab: PodLab;

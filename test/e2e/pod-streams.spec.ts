@@ -9,8 +9,6 @@ import { KubernetesApi } from '../tools/kubernetes-api';
 import { kubectlPath, type KubectlVersion } from '../tools/kubernetes-clients';
 import { NestorCluster } from '../tools/nestor';
 import { container, idle, PodLab } from '../tools/pod-lab';
-import { describeWith } from '../tools/requirements';
-import { podRuntimeNeeds } from '../tools/run-settings';
 import { messagesOf } from '../tools/web-socket-client';
 
 const run = promisify(execFile);
@@ -24,7 +22,7 @@ const server = "require('http').createServer((q, r) => q.pipe(r)).listen(8080, '
 const counter =
   'for i in 1 2 3 4 5 6; do echo line $i; sleep 0.2; done; [ -f /keep/seen ] || { touch /keep/seen; exit 1; }';
 
-describeWith(podRuntimeNeeds, 'exec, attach, port-forward and logs', () => {
+describe('exec, attach, port-forward and logs', () => {
   const cluster = new NestorCluster();
   let api: KubernetesApi;
   let lab: PodLab;

@@ -4,13 +4,12 @@ import { eventually } from '../tools/eventually';
 import { KubernetesApi } from '../tools/kubernetes-api';
 import { NestorCluster } from '../tools/nestor';
 import { container, idle, PodLab } from '../tools/pod-lab';
-import { describeWith } from '../tools/requirements';
-import { podRuntime, podRuntimeNeeds } from '../tools/run-settings';
+import { podRuntime } from '../tools/run-settings';
 
 const never = { restartPolicy: 'Never' };
 const HOST_PORT = 30_190;
 
-describeWith(podRuntimeNeeds, 'environment, volumes and security context of pods', () => {
+describe('environment, volumes and security context of pods', () => {
   const cluster = new NestorCluster({}, 'v36');
   let api: KubernetesApi;
   let lab: PodLab;

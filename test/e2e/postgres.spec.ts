@@ -1,12 +1,11 @@
-/** @needs any-runtime */
+/** @needs any-runtime postgres */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
-import { describeWith } from '../tools/requirements';
-import { podRuntime, podRuntimeNeeds } from '../tools/run-settings';
+import { podRuntime } from '../tools/run-settings';
 
 const example = join(__dirname, '../../examples/postgres');
 const image = 'postgres:18';
@@ -42,7 +41,7 @@ const writerPod = JSON.stringify({
   },
 });
 
-describeWith(['postgres', ...podRuntimeNeeds], 'examples/postgres', () => {
+describe('examples/postgres', () => {
   const cluster = new NestorCluster();
   const kubectl = (command: string, ...more: string[]): Promise<string> =>
     cluster.kubectl(...command.split(' '), ...more);

@@ -1,3 +1,4 @@
+/** @needs root */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -6,7 +7,6 @@ import { eventually } from '../tools/eventually';
 import { listenAddresses } from '../tools/listeners';
 import { NestorCluster } from '../tools/nestor';
 import { UnprivilegedUser } from '../tools/unprivileged-user';
-import { describeWith } from '../tools/requirements';
 import { StubResolver } from '../tools/stub-resolver';
 import { nativeMachine } from './machines';
 import { describeMainJob } from './main-job';
@@ -17,7 +17,7 @@ const get = `const get = (url) => new Promise((resolve) => require('http').get(u
   let text = ''; response.on('data', (part) => (text += part)).on('end', () => resolve(text.trim()));
 }).on('error', (error) => resolve(error.code)));`;
 
-describeWith(['root'], 'a cluster without root, on the native runtime', () => {
+describe('a cluster without root, on the native runtime', () => {
   const user = new UnprivilegedUser();
   const resolvConf = join(user.home, 'resolv.conf');
   const cluster = new NestorCluster({ runtime: 'native', user, resolvConf, ingress: true });

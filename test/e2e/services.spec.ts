@@ -6,8 +6,6 @@ import { KubernetesApi } from '../tools/kubernetes-api';
 import { NestorCluster } from '../tools/nestor';
 import { OutsideMachine } from '../tools/outside-machine';
 import { Probe, ProbePods } from '../tools/probe-pods';
-import { describeWith } from '../tools/requirements';
-import { podRuntimeNeeds } from '../tools/run-settings';
 
 const SERVICES = '/api/v1/namespaces/default/services';
 const WEB_PODS = '/api/v1/namespaces/default/pods?labelSelector=app=web';
@@ -21,7 +19,7 @@ const who = (responses: readonly string[]): string[] =>
   [...new Set(responses.map((text) => text.split(' ')[0] ?? ''))].sort();
 const addressesOf = ({ spec }: Service): (string | undefined)[] => [spec?.clusterIP];
 
-describeWith(podRuntimeNeeds, 'services', () => {
+describe('services', () => {
   const cluster = new NestorCluster();
   let outside: OutsideMachine;
   let api: KubernetesApi;

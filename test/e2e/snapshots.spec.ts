@@ -1,9 +1,9 @@
+/** @needs root */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
-import { describeWith } from '../tools/requirements';
 import { onlyInLongRun } from '../tools/run-settings';
 import { UnprivilegedUser } from '../tools/unprivileged-user';
 
@@ -26,7 +26,7 @@ spec:
   volumes: [{ name: data, persistentVolumeClaim: { claimName: data } }]
 `;
 
-describeWith(['root'], 'snapshots of a user without root', () => {
+describe('snapshots of a user without root', () => {
   let user: UnprivilegedUser;
   const clusters: NestorCluster[] = [];
   const newCluster = (name: string, options: { runtime?: 'native' | 'fake'; ha?: boolean } = {}): NestorCluster => {

@@ -1,12 +1,12 @@
+/** @needs root postgres uidmap */
 import { existsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NestorCluster } from '../tools/nestor';
-import { describeWith } from '../tools/requirements';
 import { UnprivilegedUser } from '../tools/unprivileged-user';
 
 const FIRST_ID = 700_000;
 
-describeWith(['root', 'postgres', 'uidmap'], 'a cluster of a user with subordinate IDs', () => {
+describe('a cluster of a user with subordinate IDs', () => {
   it('stops and is purged after the dashboard has started its database', async () => {
     const user = new UnprivilegedUser();
     writeFileSync(join(user.home, 'ids'), `${user.uid}:${FIRST_ID}:65536\n`);

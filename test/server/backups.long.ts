@@ -1,10 +1,9 @@
-/** @needs much-cpu */
+/** @needs root nats postgres seaweedfs */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type BackupSummary } from '#servers-api';
 import { eventually } from '../tools/eventually';
-import { describeWith } from '../tools/requirements';
 import { ServersLab, START_MS } from './servers-lab';
 
 const example = join(__dirname, '../../examples/postgres');
@@ -67,7 +66,7 @@ spec:
 jest.setTimeout(4 * START_MS);
 
 // One cluster is backed up, upgraded, lost and restored. host4 is the S3 server, and host5 a worker.
-describeWith(['nats', 'root', 'nft', 'ip', 'postgres', 'seaweedfs'], 'backups and upgrades of three servers', () => {
+describe('backups and upgrades of three servers', () => {
   let lab: ServersLab;
   const file = (name: string): string => join(lab.directory, name);
   const kubectl = (command: string): Promise<string> => lab.sh('host1', `kubectl ${command}`);

@@ -1,16 +1,15 @@
-/** @needs much-cpu */
+/** @needs root nats */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readClusterInfo } from '#pki';
 import { eventually } from '../tools/eventually';
-import { describeWith } from '../tools/requirements';
 import { type HostCommand, ServersLab, START_MS } from './servers-lab';
 
 jest.setTimeout(6 * START_MS);
 
 // The tests are the steps of one rotation.
-describeWith(['nats', 'root', 'nft', 'ip'], 'nestor pki rotate-ca under load', () => {
+describe('nestor pki rotate-ca under load', () => {
   let lab: ServersLab;
   let worker: HostCommand;
   let workerCommand: string;

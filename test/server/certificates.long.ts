@@ -1,7 +1,6 @@
-/** @needs much-cpu */
+/** @needs root nats pebble */
 import { eventually } from '../tools/eventually';
 import { Pebble } from '../tools/pebble';
-import { describeWith } from '../tools/requirements';
 import { ServersLab, START_MS } from './servers-lab';
 
 jest.setTimeout(2 * START_MS);
@@ -28,7 +27,7 @@ spec:
   gatewayClassName: nestor
   listeners: [{name: https, port: 443, protocol: HTTPS, hostname: gateway.test, tls: {certificateRefs: [{name: gateway}]}}]`;
 
-describeWith(['root', 'ip', 'nft', 'nats', 'pebble'], 'certificates on three servers', () => {
+describe('certificates on three servers', () => {
   let lab: ServersLab;
   let pebble: Pebble;
   let servers = ['host1', 'host2', 'host3'];

@@ -1,6 +1,5 @@
-/** @needs much-cpu */
+/** @needs root nats */
 import { eventually } from '../tools/eventually';
-import { describeWith } from '../tools/requirements';
 import { onlyInLongRun } from '../tools/run-settings';
 import { ServersLab, START_MS } from './servers-lab';
 
@@ -43,7 +42,7 @@ const pod = (name: string, nodeName: string, hostPort: number) => {
 
 jest.setTimeout(2 * START_MS);
 
-describeWith(['nats', 'root', 'nft', 'ip'], 'the ports of a server and a worker', () => {
+describe('the ports of a server and a worker', () => {
   let lab: ServersLab;
   const apply = (object: object, flags = '') =>
     lab.sh(server, `kubectl apply ${flags} -f - <<'END'\n${JSON.stringify(object)}\nEND`);

@@ -1,12 +1,11 @@
-/** @needs much-cpu */
+/** @needs root nats pebble postgres */
 import { eventually } from '../tools/eventually';
 import { Pebble } from '../tools/pebble';
-import { describeWith } from '../tools/requirements';
 import { ServersLab, START_MS } from './servers-lab';
 
 jest.setTimeout(5 * START_MS);
 
-describeWith(['root', 'ip', 'nft', 'nats', 'pebble', 'postgres'], "the dashboard's domain on three servers", () => {
+describe("the dashboard's domain on three servers", () => {
   let lab: ServersLab;
   let pebble: Pebble;
   const sh = (command: string): Promise<string> => lab.sh('host3', command);

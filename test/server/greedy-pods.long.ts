@@ -1,9 +1,8 @@
-/** @needs much-cpu */
+/** @needs root nats */
 import { writeFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
-import { describeWith } from '../tools/requirements';
 import { runScript } from './failover/application';
 import { ServersLab, START_MS } from './servers-lab';
 
@@ -14,7 +13,7 @@ const allocate = (mebibytes: number): string => `globalThis.kept = Buffer.alloc(
 jest.setTimeout(2 * START_MS);
 
 // Large reservations leave the pods little, so that they cannot exhaust the machine of the test.
-describeWith(['nats', 'root', 'nft', 'ip'], 'a server with greedy pods', () => {
+describe('a server with greedy pods', () => {
   let lab: ServersLab;
   const sh = (command: string): Promise<string> => lab.sh('host1', command);
   const field = (pod: string, path: string): Promise<string> => sh(`kubectl get pod ${pod} -o jsonpath='{${path}}'`);

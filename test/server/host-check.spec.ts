@@ -1,12 +1,12 @@
+/** @needs root nats wireguard */
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
-import { describeWith } from '../tools/requirements';
 import { ServersLab, START_MS } from './servers-lab';
 
 jest.setTimeout(START_MS);
 
-describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'the check of a machine', () => {
+describe('the check of a machine', () => {
   let lab: ServersLab;
   const removed: string[] = [];
   const program = (name: string) => join(lab.directory, 'programs', name);

@@ -1,13 +1,12 @@
-/** @needs much-cpu */
+/** @needs root nats postgres */
 import { decodeProtectedHeader } from 'jose';
 import { eventually } from '../tools/eventually';
-import { describeWith } from '../tools/requirements';
 import { signInFromLaptop } from './laptop';
 import { ServersLab, START_MS } from './servers-lab';
 
 jest.setTimeout(2 * START_MS);
 
-describeWith(['nats', 'root', 'nft', 'ip', 'postgres'], 'the keys and the dashboard of two servers', () => {
+describe('the keys and the dashboard of two servers', () => {
   let lab: ServersLab;
   const sh = (command: string): Promise<string> => lab.sh('host1', command);
   const readSecret = async (host: string, namespace = 'shop'): Promise<string> =>

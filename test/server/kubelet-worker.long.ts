@@ -1,12 +1,11 @@
-/** @needs much-cpu */
+/** @needs root nats busybox cni kubelet wireguard */
 import { eventually } from '../tools/eventually';
-import { describeWith } from '../tools/requirements';
 import { KubeletWorker } from './kubelet-worker';
 import { ServersLab, START_MS } from './servers-lab';
 
 jest.setTimeout(2 * START_MS);
 
-describeWith(['nats', 'root', 'nft', 'ip', 'kubelet', 'cni', 'busybox', 'wireguard'], 'a kubelet on WireGuard', () => {
+describe('a kubelet on WireGuard', () => {
   let lab: ServersLab;
   let worker: KubeletWorker;
   const visitHostPort = (): Promise<string> => lab.sh('host2', 'curl -sS -m 2 http://10.0.0.13:8098');

@@ -1,8 +1,7 @@
-/** @needs much-cpu */
+/** @needs root nats haproxy nginx postgres */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
-import { describeWith } from '../tools/requirements';
 import { ServersLab, START_MS } from './servers-lab';
 
 jest.setTimeout(2 * START_MS);
@@ -40,7 +39,7 @@ kubectl create ingress limited --rule /limited=web:80 --annotation $prefix/limit
 kubectl create ingress open --rule '/*=web:80'`;
 
 // host1 is the server. host2 has HAProxy, the backend, and two more addresses for clients.
-describeWith(['nats', 'root', 'ip', 'postgres', 'haproxy', 'nginx'], 'the ingress behind HAProxy', () => {
+describe('the ingress behind HAProxy', () => {
   let lab: ServersLab;
   const [ann, bob] = ['10.0.0.50', '10.0.0.51'];
   const sh = (command: string): Promise<string> => lab.sh('host1', command);

@@ -1,10 +1,9 @@
-/** @needs much-cpu */
+/** @needs root nats busybox dockerd pebble wireguard */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { captureSwitch } from '../engine/network/capture';
 import { eventually } from '../tools/eventually';
 import { Pebble } from '../tools/pebble';
-import { describeWith } from '../tools/requirements';
 import { onlyInLongRun } from '../tools/run-settings';
 import { documentedSteps } from './documented-steps';
 import { ServersLab, START_MS } from './servers-lab';
@@ -14,224 +13,220 @@ const addresses = ['10.0.0.11', '10.0.0.12', '10.0.0.13'];
 
 jest.setTimeout(2 * START_MS);
 
-describeWith(
-  ['nats', 'root', 'nft', 'ip', 'busybox', 'dockerd', 'pebble', 'wireguard'],
-  'the commands of docs/start/one-server.md',
-  () => {
-    let lab: ServersLab;
-    let pebble: Pebble;
-    const home = '/var/lib/laptop';
+describe('the commands of docs/start/one-server.md', () => {
+  let lab: ServersLab;
+  let pebble: Pebble;
+  const home = '/var/lib/laptop';
 
-    function run({ host, script }: { host: string; script: string }): Promise<string> {
-      const asUser = `cd ${home}/shop; export HOME=${home} KUBECONFIG=${home}/prod.kubeconfig CURL_CA_BUNDLE=${pebble.rootFile}
+  function run({ host, script }: { host: string; script: string }): Promise<string> {
+    const asUser = `cd ${home}/shop; export HOME=${home} KUBECONFIG=${home}/prod.kubeconfig CURL_CA_BUNDLE=${pebble.rootFile}
       setpriv --reuid 65534 --regid 65534 --clear-groups sh -e <<'END'\n${script}\nEND`;
-      return lab.sh(host, host === 'host4' ? asUser : `cd /var/lib\n${script}`).catch(lab.throwWithLogs);
-    }
-    const follow = (heading: string, index = 0): Promise<string> => run(documentedSteps(page, heading)[index]!);
-    const onLaptop = (script: string): Promise<string> => run({ host: 'host4', script });
-    const visit = (address: string): string =>
-      `curl -fsS --cacert ${pebble.rootFile} --resolve shop.example.com:443:${address} https://shop.example.com`;
-    const visitAll = (): Promise<string> => onLaptop(addresses.map(visit).join('\n'));
-    const expectClosedPort = (address: string): Promise<void> =>
-      expect(onLaptop(`curl -sS --connect-timeout 1 https://${address}:9345`)).rejects.toThrow('curl: (28)');
+    return lab.sh(host, host === 'host4' ? asUser : `cd /var/lib\n${script}`).catch(lab.throwWithLogs);
+  }
+  const follow = (heading: string, index = 0): Promise<string> => run(documentedSteps(page, heading)[index]!);
+  const onLaptop = (script: string): Promise<string> => run({ host: 'host4', script });
+  const visit = (address: string): string =>
+    `curl -fsS --cacert ${pebble.rootFile} --resolve shop.example.com:443:${address} https://shop.example.com`;
+  const visitAll = (): Promise<string> => onLaptop(addresses.map(visit).join('\n'));
+  const expectClosedPort = (address: string): Promise<void> =>
+    expect(onLaptop(`curl -sS --connect-timeout 1 https://${address}:9345`)).rejects.toThrow('curl: (28)');
 
-    beforeAll(async () => {
-      lab = await ServersLab.create(4);
-      pebble = await Pebble.startInLab(lab);
-      pebble.setNames({ 'shop.example.com': ['10.0.0.11'] });
-      await lab.startDocker('host4');
-      // The base image is made here, because there is no registry.
-      await lab.sh(
-        'host4',
-        `mkdir -p ${home}/bin; cp -r examples/shop ${home}; cd ${home}; cp "$(which busybox)" bin; ln -s busybox bin/httpd
+  beforeAll(async () => {
+    lab = await ServersLab.create(4);
+    pebble = await Pebble.startInLab(lab);
+    pebble.setNames({ 'shop.example.com': ['10.0.0.11'] });
+    await lab.startDocker('host4');
+    // The base image is made here, because there is no registry.
+    await lab.sh(
+      'host4',
+      `mkdir -p ${home}/bin; cp -r examples/shop ${home}; cd ${home}; cp "$(which busybox)" bin; ln -s busybox bin/httpd
        tar -c bin | docker import - busybox:1.37; chown -R 65534 . /run/docker.sock`,
+    );
+  });
+  afterAll(async () => {
+    await pebble?.destroy();
+    await lab?.destroy();
+  });
+
+  it('creates one server, whose internal ports the laptop cannot reach', async () => {
+    const [init] = documentedSteps(page, 'Create the cluster');
+    await run({ ...init!, script: `${init!.script.trim()} ${pebble.flags}` });
+    await lab.waitUntilHealthy('host1');
+    await expectClosedPort('10.0.0.11');
+  });
+
+  it('reports a firewall that has been removed', async () => {
+    const status = await lab.sh('host1', 'nft delete table inet nestor-firewall; nestor status 2>&1 || true');
+    expect(status).toMatch(/firewall.* (is|was) gone/);
+  });
+
+  it('accepts acmeEmail alone, since the ingress is on', async () => {
+    const script = 'sudo nestor server config set acmeEmail=ops@example.com';
+    expect(await run({ host: 'host1', script })).not.toContain('Restarting');
+  });
+
+  it('serves an image from the laptop over HTTPS', async () => {
+    await follow('Connect the laptop');
+    await lab.sh('host4', `install -o 65534 ${lab.path('host1', '../prod.kubeconfig')} ${home}`);
+    await follow('Connect the laptop', 1);
+    expect(await follow('Deploy')).toContain('<h1>The shop is open</h1>');
+    expect(await onLaptop('curl -sI https://shop.example.com')).toMatch(/^strict-transport-security: max-age/im);
+  });
+
+  it('has loaded the firewall again meanwhile', async () => {
+    await lab.waitUntilHealthy('host1');
+    await expectClosedPort('10.0.0.11');
+  });
+
+  it('adds two servers, which serve the application with the same certificate', async () => {
+    const [token = ''] = /nestor1:\S+/.exec(await follow('Add two more servers')) ?? [];
+    const joins = documentedSteps(page, 'Add two more servers').slice(1);
+    await Promise.all(joins.map(({ host, script }) => run({ host, script: script.replace('<token>', token) })));
+    await expectClosedPort('10.0.0.12');
+    pebble.setNames({ 'shop.example.com': addresses, 'www.example.com': addresses });
+    expect(await eventually(visitAll)).toBe('<h1>The shop is open</h1>\n'.repeat(3));
+    expect(pebble.counts.certificates).toBe(1);
+  });
+
+  it("shows neither a pod's text nor a DNS name on the network", async () => {
+    const frames = await captureSwitch(lab, async () => {
+      await visitAll();
+      const lookUp = `for try in 1 2 3 4 5 6; do busybox nslookup hidden-name.default.svc.cluster.local; done; true`;
+      expect(await onLaptop(`kubectl exec deployment/shop -- busybox sh -c '${lookUp}'`)).toContain('NXDOMAIN');
+    });
+    // TLS sends the public name in plaintext, which shows that the capture works.
+    expect(['shop.example.com', 'shop is open', 'hidden-name'].filter((text) => frames.includes(text))).toEqual([
+      'shop.example.com',
+    ]);
+  });
+
+  it('has brokers that keep their routes', () => {
+    const log = readFileSync(lab.path('host1', 'server/logs/nats.log'), 'utf8');
+    expect(log).toContain('Route connection created');
+    expect(log).not.toContain('$SYS');
+  });
+
+  it('releases a second version and rolls back, without a failed request', async () => {
+    const visitors = addresses.map((address) =>
+      lab.start('host4', `exec ${visit(address)}'/?[1-99999]' --no-buffer --rate 10/s`),
+    );
+    const expectServed = (text: string): Promise<void> =>
+      eventually(async () => expect(await visitAll()).toBe(`<h1>${text}</h1>\n`.repeat(3)));
+    expect(await follow('Release a second version')).toContain('sent 1 of 2 layers');
+    await expectServed('Half price today');
+    expect(await follow('Release a second version')).toContain('has this version already');
+    await follow('Roll back');
+    await expectServed('The shop is open');
+    await eventually(async () => expect(await onLaptop('kubectl get pods')).not.toContain('Terminating'));
+    for (const visitor of visitors) {
+      await visitor.stop();
+      expect(new Set(visitor.output.trim().split('\n'))).toEqual(
+        new Set(['<h1>The shop is open</h1>', '<h1>Half price today</h1>']),
       );
-    });
-    afterAll(async () => {
-      await pebble?.destroy();
-      await lab?.destroy();
-    });
+    }
+    await expect(onLaptop('nestor image rm shop --context prod')).rejects.toThrow('deployment/shop uses');
+    await lab.waitUntilHealthy('host2');
+  });
 
-    it('creates one server, whose internal ports the laptop cannot reach', async () => {
-      const [init] = documentedSteps(page, 'Create the cluster');
-      await run({ ...init!, script: `${init!.script.trim()} ${pebble.flags}` });
-      await lab.waitUntilHealthy('host1');
-      await expectClosedPort('10.0.0.11');
-    });
+  it('builds a Compose project, serves its domain, and updates it without a failed request', async () => {
+    const release = (text: string) =>
+      onLaptop(`echo ${text} >index.html; nestor compose up --context prod --namespace shop`);
+    const visits = addresses.map((address) => visit(address).replaceAll('shop.example', 'www.example'));
+    expect(await release('first')).toContain('https://www.example.com');
+    expect(await eventually(() => onLaptop(visits.join('\n')), 60_000)).toBe('first\n'.repeat(3));
+    const visitors = visits.map((curl) => lab.start('host4', `exec ${curl}'/?[1-99999]' --no-buffer --rate 10/s`));
+    await release('second');
+    for (const visitor of visitors) {
+      await visitor.stop();
+      expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['first', 'second']));
+    }
+    const run = 'nestor compose run --context prod --namespace shop --rm web busybox cat /www/index.html';
+    expect(await onLaptop(`echo unfinished >index.html; ${run}`)).toBe('second\n');
+    expect(await onLaptop(run.replace('--rm', '--rm --build'))).toBe('unfinished\n');
+  });
 
-    it('reports a firewall that has been removed', async () => {
-      const status = await lab.sh('host1', 'nft delete table inet nestor-firewall; nestor status 2>&1 || true');
-      expect(status).toMatch(/firewall.* (is|was) gone/);
-    });
+  it('rolls the project back to its first upload and restarts it, without a failed request', async () => {
+    const compose = (command: string) =>
+      onLaptop(`nestor compose --namespace shop ${command.replace(/ |$/, ' --context prod ')}`);
+    const visits = addresses.map((address) => visit(address).replaceAll('shop.example', 'www.example'));
+    const listPods = () => compose('ps -q');
+    const visitors = visits.map((curl) => lab.start('host4', `exec ${curl}'/?[1-99999]' --no-buffer --rate 10/s`));
+    await eventually(() => visitors.forEach(({ output }) => expect(output).toContain('second')));
+    expect(await onLaptop('cd /; nestor compose -p shop rollback --context prod')).toContain('keeps serving');
+    const before = await listPods();
+    await compose('restart');
+    for (const pod of (await listPods()).trim().split('\n')) expect(before).not.toContain(pod);
+    for (const visitor of visitors) {
+      await visitor.stop();
+      expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['first', 'second']));
+    }
+    expect(await onLaptop(visits.join('\n'))).toBe('first\n'.repeat(3));
+    expect(await compose('run --rm web busybox cat /www/index.html')).toBe('first\n');
+    expect(await compose('releases')).toMatch(/\n1 .* up +(web: .*)\n2 .*\n3 .* rollback 1 +\1\n$/);
+  });
 
-    it('accepts acmeEmail alone, since the ingress is on', async () => {
-      const script = 'sudo nestor server config set acmeEmail=ops@example.com';
-      expect(await run({ host: 'host1', script })).not.toContain('Restarting');
-    });
-
-    it('serves an image from the laptop over HTTPS', async () => {
-      await follow('Connect the laptop');
-      await lab.sh('host4', `install -o 65534 ${lab.path('host1', '../prod.kubeconfig')} ${home}`);
-      await follow('Connect the laptop', 1);
-      expect(await follow('Deploy')).toContain('<h1>The shop is open</h1>');
-      expect(await onLaptop('curl -sI https://shop.example.com')).toMatch(/^strict-transport-security: max-age/im);
-    });
-
-    it('has loaded the firewall again meanwhile', async () => {
-      await lab.waitUntilHealthy('host1');
-      await expectClosedPort('10.0.0.11');
-    });
-
-    it('adds two servers, which serve the application with the same certificate', async () => {
-      const [token = ''] = /nestor1:\S+/.exec(await follow('Add two more servers')) ?? [];
-      const joins = documentedSteps(page, 'Add two more servers').slice(1);
-      await Promise.all(joins.map(({ host, script }) => run({ host, script: script.replace('<token>', token) })));
-      await expectClosedPort('10.0.0.12');
-      pebble.setNames({ 'shop.example.com': addresses, 'www.example.com': addresses });
-      expect(await eventually(visitAll)).toBe('<h1>The shop is open</h1>\n'.repeat(3));
-      expect(pebble.counts.certificates).toBe(1);
-    });
-
-    it("shows neither a pod's text nor a DNS name on the network", async () => {
-      const frames = await captureSwitch(lab, async () => {
-        await visitAll();
-        const lookUp = `for try in 1 2 3 4 5 6; do busybox nslookup hidden-name.default.svc.cluster.local; done; true`;
-        expect(await onLaptop(`kubectl exec deployment/shop -- busybox sh -c '${lookUp}'`)).toContain('NXDOMAIN');
-      });
-      // TLS sends the public name in plaintext, which shows that the capture works.
-      expect(['shop.example.com', 'shop is open', 'hidden-name'].filter((text) => frames.includes(text))).toEqual([
-        'shop.example.com',
-      ]);
-    });
-
-    it('has brokers that keep their routes', () => {
-      const log = readFileSync(lab.path('host1', 'server/logs/nats.log'), 'utf8');
-      expect(log).toContain('Route connection created');
-      expect(log).not.toContain('$SYS');
-    });
-
-    it('releases a second version and rolls back, without a failed request', async () => {
-      const visitors = addresses.map((address) =>
-        lab.start('host4', `exec ${visit(address)}'/?[1-99999]' --no-buffer --rate 10/s`),
-      );
-      const expectServed = (text: string): Promise<void> =>
-        eventually(async () => expect(await visitAll()).toBe(`<h1>${text}</h1>\n`.repeat(3)));
-      expect(await follow('Release a second version')).toContain('sent 1 of 2 layers');
-      await expectServed('Half price today');
-      expect(await follow('Release a second version')).toContain('has this version already');
-      await follow('Roll back');
-      await expectServed('The shop is open');
-      await eventually(async () => expect(await onLaptop('kubectl get pods')).not.toContain('Terminating'));
-      for (const visitor of visitors) {
-        await visitor.stop();
-        expect(new Set(visitor.output.trim().split('\n'))).toEqual(
-          new Set(['<h1>The shop is open</h1>', '<h1>Half price today</h1>']),
+  onlyInLongRun(() => {
+    it('rolls back replicas, a job and a broken update without a failed request, and keeps a volume', async () => {
+      const compose = (command: string, rest = '') => onLaptop(`nestor compose ${command} --context prod ${rest}`);
+      const common = { build: '.', image: 'app', stop_grace_period: '1s', user: '0' };
+      const shell = (script: string) => ['busybox', 'sh', '-c', script];
+      const volumes = ['data:/data'];
+      const release = async (text: string, command?: string[], flags = '') => {
+        const services = {
+          db: { ...common, volumes, restart: 'always' },
+          migrate: {
+            ...common,
+            volumes,
+            command: shell('busybox cat /www/index.html >>/data/log; ! test -e /data/bad'),
+          },
+          web: {
+            ...common,
+            command,
+            deploy: { replicas: 2, update_config: { order: 'stop-first' } },
+            depends_on: { migrate: { condition: 'service_completed_successfully' } },
+            'x-nestor': { domain: 'www.example.com', port: 8080 },
+          },
+        };
+        await onLaptop(
+          `echo ${text} >index.html; echo '${JSON.stringify({ services, volumes: { data: {} } })}' >compose.yaml`,
         );
-      }
-      await expect(onLaptop('nestor image rm shop --context prod')).rejects.toThrow('deployment/shop uses');
-      await lab.waitUntilHealthy('host2');
-    });
-
-    it('builds a Compose project, serves its domain, and updates it without a failed request', async () => {
-      const release = (text: string) =>
-        onLaptop(`echo ${text} >index.html; nestor compose up --context prod --namespace shop`);
-      const visits = addresses.map((address) => visit(address).replaceAll('shop.example', 'www.example'));
-      expect(await release('first')).toContain('https://www.example.com');
-      expect(await eventually(() => onLaptop(visits.join('\n')), 60_000)).toBe('first\n'.repeat(3));
-      const visitors = visits.map((curl) => lab.start('host4', `exec ${curl}'/?[1-99999]' --no-buffer --rate 10/s`));
-      await release('second');
-      for (const visitor of visitors) {
-        await visitor.stop();
-        expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['first', 'second']));
-      }
-      const run = 'nestor compose run --context prod --namespace shop --rm web busybox cat /www/index.html';
-      expect(await onLaptop(`echo unfinished >index.html; ${run}`)).toBe('second\n');
-      expect(await onLaptop(run.replace('--rm', '--rm --build'))).toBe('unfinished\n');
-    });
-
-    it('rolls the project back to its first upload and restarts it, without a failed request', async () => {
-      const compose = (command: string) =>
-        onLaptop(`nestor compose --namespace shop ${command.replace(/ |$/, ' --context prod ')}`);
-      const visits = addresses.map((address) => visit(address).replaceAll('shop.example', 'www.example'));
-      const listPods = () => compose('ps -q');
-      const visitors = visits.map((curl) => lab.start('host4', `exec ${curl}'/?[1-99999]' --no-buffer --rate 10/s`));
-      await eventually(() => visitors.forEach(({ output }) => expect(output).toContain('second')));
-      expect(await onLaptop('cd /; nestor compose -p shop rollback --context prod')).toContain('keeps serving');
-      const before = await listPods();
+        return compose('up', flags);
+      };
+      await release('a');
+      const curl = visit(addresses[1]!).replaceAll('shop.example', 'www.example');
+      const visitor = lab.start('host4', `exec ${curl}'/?[1-99999]' --no-buffer --rate 50/s`);
+      await expect(release('broken', shell('exit 1'))).rejects.toThrow('keeps exiting');
+      expect(await compose('rollback')).toContain('to release 4');
       await compose('restart');
-      for (const pod of (await listPods()).trim().split('\n')) expect(before).not.toContain(pod);
-      for (const visitor of visitors) {
-        await visitor.stop();
-        expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['first', 'second']));
-      }
-      expect(await onLaptop(visits.join('\n'))).toBe('first\n'.repeat(3));
-      expect(await compose('run --rm web busybox cat /www/index.html')).toBe('first\n');
-      expect(await compose('releases')).toMatch(/\n1 .* up +(web: .*)\n2 .*\n3 .* rollback 1 +\1\n$/);
-    });
+      await compose('run', '--rm web busybox true');
+      await release('a', undefined, '--no-build');
+      await release('b');
+      await compose('exec', 'db busybox touch /data/bad');
+      for (let attempt = 0; attempt < 2; attempt++)
+        await expect(compose('rollback', '4')).rejects.toThrow('web was not started, because it depends on migrate');
+      await compose('rollback', '4 --no-jobs');
+      expect(await onLaptop(curl)).toBe('a\n');
+      await visitor.stop();
+      expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['a', 'b']));
+      expect(await compose('exec', 'db busybox cat /data/log')).toBe('a\nbroken\na\na\na\na\nb\na\na\n');
+    }, 600_000);
 
-    onlyInLongRun(() => {
-      it('rolls back replicas, a job and a broken update without a failed request, and keeps a volume', async () => {
-        const compose = (command: string, rest = '') => onLaptop(`nestor compose ${command} --context prod ${rest}`);
-        const common = { build: '.', image: 'app', stop_grace_period: '1s', user: '0' };
-        const shell = (script: string) => ['busybox', 'sh', '-c', script];
-        const volumes = ['data:/data'];
-        const release = async (text: string, command?: string[], flags = '') => {
-          const services = {
-            db: { ...common, volumes, restart: 'always' },
-            migrate: {
-              ...common,
-              volumes,
-              command: shell('busybox cat /www/index.html >>/data/log; ! test -e /data/bad'),
-            },
-            web: {
-              ...common,
-              command,
-              deploy: { replicas: 2, update_config: { order: 'stop-first' } },
-              depends_on: { migrate: { condition: 'service_completed_successfully' } },
-              'x-nestor': { domain: 'www.example.com', port: 8080 },
-            },
-          };
-          await onLaptop(
-            `echo ${text} >index.html; echo '${JSON.stringify({ services, volumes: { data: {} } })}' >compose.yaml`,
-          );
-          return compose('up', flags);
-        };
-        await release('a');
-        const curl = visit(addresses[1]!).replaceAll('shop.example', 'www.example');
-        const visitor = lab.start('host4', `exec ${curl}'/?[1-99999]' --no-buffer --rate 50/s`);
-        await expect(release('broken', shell('exit 1'))).rejects.toThrow('keeps exiting');
-        expect(await compose('rollback')).toContain('to release 4');
-        await compose('restart');
-        await compose('run', '--rm web busybox true');
-        await release('a', undefined, '--no-build');
-        await release('b');
-        await compose('exec', 'db busybox touch /data/bad');
-        for (let attempt = 0; attempt < 2; attempt++)
-          await expect(compose('rollback', '4')).rejects.toThrow('web was not started, because it depends on migrate');
-        await compose('rollback', '4 --no-jobs');
-        expect(await onLaptop(curl)).toBe('a\n');
-        await visitor.stop();
-        expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['a', 'b']));
-        expect(await compose('exec', 'db busybox cat /data/log')).toBe('a\nbroken\na\na\na\na\nb\na\na\n');
-      }, 600_000);
-
-      it('returns a domain to a renamed service only when that listens', async () => {
-        const release = (name: string, seconds: number) => {
-          const command = ['busybox', 'sh', '-c', `busybox sleep ${seconds}; exec busybox httpd -f -p 8080 -h /www`];
-          const route = { domain: 'www.example.com', port: 8080 };
-          const service = { build: '.', command, stop_grace_period: '1s', 'x-nestor': route };
-          return onLaptop(`echo ${name} >index.html; echo '${JSON.stringify({ services: { [name]: service } })}' >compose.yaml
+    it('returns a domain to a renamed service only when that listens', async () => {
+      const release = (name: string, seconds: number) => {
+        const command = ['busybox', 'sh', '-c', `busybox sleep ${seconds}; exec busybox httpd -f -p 8080 -h /www`];
+        const route = { domain: 'www.example.com', port: 8080 };
+        const service = { build: '.', command, stop_grace_period: '1s', 'x-nestor': route };
+        return onLaptop(`echo ${name} >index.html; echo '${JSON.stringify({ services: { [name]: service } })}' >compose.yaml
             nestor compose up --context prod`);
-        };
-        const curl = visit(addresses[1]!).replaceAll('shop.example', 'www.example');
-        await release('web', 8);
-        await release('app', 0);
-        await eventually(async () => expect(await onLaptop(curl)).toBe('app\n'), 60_000);
-        const visitor = lab.start('host4', `exec ${curl}'/?[1-99999]' --no-buffer --rate 50/s`);
-        await onLaptop('nestor compose rollback --context prod');
-        await visitor.stop();
-        expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['app', 'web']));
-      }, 600_000);
-    });
-  },
-);
+      };
+      const curl = visit(addresses[1]!).replaceAll('shop.example', 'www.example');
+      await release('web', 8);
+      await release('app', 0);
+      await eventually(async () => expect(await onLaptop(curl)).toBe('app\n'), 60_000);
+      const visitor = lab.start('host4', `exec ${curl}'/?[1-99999]' --no-buffer --rate 50/s`);
+      await onLaptop('nestor compose rollback --context prod');
+      await visitor.stop();
+      expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['app', 'web']));
+    }, 600_000);
+  });
+});

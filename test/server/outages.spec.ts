@@ -1,10 +1,9 @@
-/** @needs much-cpu */
+/** @needs root nats postgres */
 import { existsSync, readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { type Node } from '#api';
 import { parseQuantity, quantityToNumber } from '#machinery';
 import { eventually } from '../tools/eventually';
-import { describeWith } from '../tools/requirements';
 import { addressHolders, Application } from './failover/application';
 import { faults } from './failover/faults';
 import { httpGet, INIT_FLAGS, VIRTUAL_ADDRESS } from './failover/loaded-cluster';
@@ -14,7 +13,7 @@ const MiB = 2 ** 20;
 
 jest.setTimeout(2 * START_MS);
 
-describeWith(['nats', 'root', 'nft', 'ip', 'postgres'], 'two servers with an application', () => {
+describe('two servers with an application', () => {
   let lab: ServersLab;
   let application: Application;
 

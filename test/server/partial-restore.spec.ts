@@ -1,14 +1,13 @@
-/** @needs much-cpu */
+/** @needs root nats busybox cni kubelet */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
-import { describeWith } from '../tools/requirements';
 import { KubeletWorker } from './kubelet-worker';
 import { ServersLab, START_MS } from './servers-lab';
 
 jest.setTimeout(2 * START_MS);
 
-describeWith(['nats', 'root', 'nft', 'ip', 'kubelet', 'cni', 'busybox'], 'nestor server backup restore', () => {
+describe('nestor server backup restore', () => {
   let lab: ServersLab;
   let worker: KubeletWorker;
   const backup = '/var/lib/nestor-backups/*.enc';

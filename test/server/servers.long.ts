@@ -1,8 +1,7 @@
-/** @needs much-cpu */
+/** @needs root nats dockerd postgres */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
-import { describeWith } from '../tools/requirements';
 import { ServersLab, START_MS } from './servers-lab';
 
 jest.setTimeout(4 * START_MS);
@@ -26,7 +25,7 @@ spec:
   volumes: [{ name: data, persistentVolumeClaim: { claimName: notes } }]
 `;
 
-describeWith(['nats', 'root', 'nft', 'ip', 'postgres', 'dockerd'], 'nestor server', () => {
+describe('nestor server', () => {
   let lab: ServersLab;
   afterEach(() => lab?.destroy());
   const members = async (): Promise<number> =>

@@ -1,9 +1,9 @@
+/** @needs root nats */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { version } from '#cluster';
 import { selfSigned } from '../../apps/ingress/src/testing/certificates';
 import { eventually } from '../tools/eventually';
-import { describeWith } from '../tools/requirements';
 import { onlyInLongRun } from '../tools/run-settings';
 import { ServersLab, START_MS } from './servers-lab';
 
@@ -11,7 +11,7 @@ jest.setTimeout(2 * START_MS);
 
 const REQUESTS_PER_SECOND = 10;
 
-describeWith(['nats', 'root', 'nft', 'ip'], 'the visitors of a single server', () => {
+describe('the visitors of a single server', () => {
   let lab: ServersLab;
   const file = (name: string): string => join(lab.directory, name);
   const sh = (command: string): Promise<string> => lab.sh('host1', command).catch(lab.throwWithLogs);

@@ -2,11 +2,11 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { accessSync, existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 
-/** Programs, services and rights that a test may need. Each check throws if its subject is missing. */
+/** The programs, services and rights that a suite may name after `@needs`. Each check throws if its subject is missing. */
 const checks = {
   docker: () => execFileSync('docker', ['version', '--format', '{{.Server.Version}}'], { stdio: 'pipe' }),
   dockerd: () => execFileSync('dockerd', ['--version'], { stdio: 'pipe' }),
-  composeReference: () => accessSync(composeReference()),
+  'docker-compose': () => accessSync(composeReference()),
   redis: () => execFileSync('which', ['redis-server', 'redis-cli'], { stdio: 'pipe' }),
   nginx: () => execFileSync('which', ['nginx'], { stdio: 'pipe' }),
   pebble: () => execFileSync('which', ['pebble'], { stdio: 'pipe' }),
@@ -64,14 +64,19 @@ const checks = {
 
 export type Requirement = keyof typeof checks;
 
+export const REQUIREMENTS = Object.keys(checks) as readonly Requirement[];
+
+export function isRequirement(word: string): word is Requirement {
+  return Object.hasOwn(checks, word);
+}
+
 /**
- * `describe` if the machine has everything, otherwise `describe.skip` with a message. In CI nothing is skipped: the tests run and
- * fail.
+ * For the few blocks that need more than their suite, which `npm test` runs on any machine. Skips the block with a message if the machine
+ * lacks a requirement, except in CI.
  */
-export function describeWith(requirements: readonly Requirement[], name: string, body: () => void): void {
-  const missing = requirements.filter((requirement) => !has(requirement));
-  if (missing.length === 0 || process.env['CI']) return describe(name, body);
-  process.stderr.write(`SKIPPED: ${name}: needs ${missing.join(', ')}\n`);
+export function describeOptional(requirements: readonly Requirement[], name: string, body: () => void): void {
+  if (process.env['CI'] || has(...requirements)) return describe(name, body);
+  process.stderr.write(`SKIPPED: ${name}: needs ${requirements.join(', ')}\n`);
   describe.skip(name, body);
 }
 

@@ -1,5 +1,3 @@
-import { type Requirement } from './requirements';
-
 /** The seed of this run, which jest.config.cjs has drawn unless `NESTOR_SEED` was set. */
 export const seed = Number(process.env['NESTOR_SEED']);
 
@@ -13,10 +11,6 @@ export function shareOf(total: number): number {
 
 /** The runtime for suites that work on any real runtime. `npm run test:long` runs them on both. */
 export const podRuntime = process.env['NESTOR_TEST_RUNTIME'] === 'docker' ? 'docker' : 'native';
-
-/** What a cluster on `podRuntime` needs. */
-export const podRuntimeNeeds: readonly Requirement[] =
-  podRuntime === 'docker' ? ['docker', 'root', 'ip', 'nft'] : ['root', 'ip', 'nft'];
 
 /**
  * Declares tests that only `npm run test:long` runs. Other runs count them as skipped, and recognise them by this name.

@@ -1,11 +1,10 @@
-/** @needs all-cpu */
+/** @needs root busybox qemu alone */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { imageOf, makeTar, saveWithIndex } from '../engine/runtime/images/made-image';
 import { eventually } from '../tools/eventually';
 import { kubectlPath } from '../tools/kubernetes-clients';
-import { describeWith } from '../tools/requirements';
 import { unpackRelease } from './release';
 import { execute, shell } from './shell';
 import { VirtualMachine } from './virtual-machine';
@@ -41,7 +40,7 @@ async function busyboxImage(architecture: string, program: string) {
 
 jest.setTimeout(1_200_000);
 
-describeWith(['root', 'qemu', 'busybox'], 'the archive for arm64', () => {
+describe('the archive for arm64', () => {
   let arm: VirtualMachine;
   let directory: string;
 

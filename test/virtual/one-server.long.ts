@@ -1,5 +1,4 @@
-/** @needs much-cpu */
-import { describeWith } from '../tools/requirements';
+/** @needs root busybox dockerd pebble qemu */
 import { shell } from './shell';
 import { ARCHIVE_NAME, SHOP, step, TutorialLab, WAIT_MS } from './tutorial-lab';
 import { type VirtualMachine } from './virtual-machine';
@@ -7,7 +6,7 @@ import { type VirtualMachine } from './virtual-machine';
 jest.setTimeout(3 * WAIT_MS);
 
 // The tests build on each other.
-describeWith(['root', 'qemu', 'ip', 'busybox', 'dockerd', 'pebble'], 'one server with Debian 13', () => {
+describe('one server with Debian 13', () => {
   const lab = new TutorialLab('one-server');
   let server: VirtualMachine;
 

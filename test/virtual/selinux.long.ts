@@ -1,4 +1,4 @@
-/** @needs much-cpu */
+/** @needs root busybox qemu */
 import { writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -6,7 +6,6 @@ import { dockerArchive } from '#images';
 import { BUSYBOX, busyboxImage } from '../peers/kubelet/kubelet';
 import { eventually } from '../tools/eventually';
 import { kubectlPath } from '../tools/kubernetes-clients';
-import { describeWith } from '../tools/requirements';
 import { unpackRelease } from './release';
 import { concernsNestor, listDenials } from './selinux-denials';
 import { execute, shell } from './shell';
@@ -36,7 +35,7 @@ spec:
 
 jest.setTimeout(30 * 60_000);
 
-describeWith(['root', 'qemu', 'busybox'], 'a server with SELinux enforcing', () => {
+describe('a server with SELinux enforcing', () => {
   let machine: VirtualMachine;
   /** The boot runs some of the programs that Nestor runs, such as mount. */
   let denialsOfBoot: number;

@@ -1,15 +1,14 @@
-/** @needs all-cpu */
+/** @needs root busybox dockerd pebble qemu alone */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
-import { describeWith } from '../tools/requirements';
 import { step, TutorialLab, WAIT_MS } from './tutorial-lab';
 import { type VirtualMachine } from './virtual-machine';
 
 jest.setTimeout(3 * WAIT_MS);
 
 // The tests build on each other.
-describeWith(['root', 'qemu', 'ip', 'busybox', 'dockerd', 'pebble'], 'two machines with Debian 13', () => {
+describe('two machines with Debian 13', () => {
   const lab = new TutorialLab('two-machines');
   let first: VirtualMachine;
   let second: VirtualMachine;

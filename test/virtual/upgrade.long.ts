@@ -1,11 +1,10 @@
-/** @needs all-cpu */
+/** @needs root qemu alone */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { version } from '#cluster';
 import { buildCommit } from '../server/old-installation';
 import { kubectlPath } from '../tools/kubernetes-clients';
-import { describeWith } from '../tools/requirements';
 import { unpackRelease } from './release';
 import { execute, shell } from './shell';
 import { VirtualMachine } from './virtual-machine';
@@ -16,7 +15,7 @@ const OLD_COMMIT = 'b779fd3a';
 jest.setTimeout(30 * 60_000);
 
 // The tests build on each other.
-describeWith(['root', 'qemu', 'ip'], 'a server and a worker of 0.2.0 under systemd, with needrestart 3.6', () => {
+describe('a server and a worker of 0.2.0 under systemd, with needrestart 3.6', () => {
   let directory: string;
   let server: VirtualMachine;
   let worker: VirtualMachine;

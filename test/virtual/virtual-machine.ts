@@ -7,7 +7,7 @@ import { eventually } from '../tools/eventually';
 import { execute, shell } from './shell';
 
 const images = join(process.env['NESTOR_CACHE_DIR'] ?? '/var/cache/nestor-ci', 'virtual');
-const results = join(__dirname, '../../test-results/virtual-machines');
+const results = join(process.env['NESTOR_TEST_RESULTS'] ?? join(__dirname, '../../test-results'), 'virtual-machines');
 const BOOT_MS = 600_000;
 /** The address of the test on the machines' network. */
 export const TEST_ADDRESS = '10.0.0.1';

@@ -1,5 +1,5 @@
 'use strict';
-// scripts/test.mjs preloads this file in the Node processes of a test run. Most of them end within seconds, so V8's optimizing
+// The test runner preloads this file in the Node processes of a test run. Most of them end within seconds, so V8's optimizing
 // compiler costs more processor time than it saves. With a higher budget it compiles only code that is really hot.
 const { setFlagsFromString } = require('node:v8');
 const vm = require('node:vm');

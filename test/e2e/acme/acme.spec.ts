@@ -1,3 +1,4 @@
+/** @needs root nginx pebble */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
@@ -9,7 +10,6 @@ import { apiError } from '#testing';
 import { settings } from '../../../apps/ingress/src/settings';
 import { eventually } from '../../tools/eventually';
 import { Pebble } from '../../tools/pebble';
-import { describeWith } from '../../tools/requirements';
 import { onlyInLongRun } from '../../tools/run-settings';
 import { AcmeLab, ingress, ownAddress, relayUrl } from './acme-lab';
 
@@ -29,7 +29,7 @@ async function ownPair(): Promise<Secret['data']> {
   return { 'tls.crt': btoa(certificatePem), 'tls.key': btoa(keyPem) };
 }
 
-describeWith(['root', 'ip', 'pebble', 'nginx'], 'certificates by ACME', () => {
+describe('certificates by ACME', () => {
   let pebble: Pebble;
   let lab: AcmeLab;
   let hasLongLifetime = false;

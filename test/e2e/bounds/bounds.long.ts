@@ -1,4 +1,4 @@
-/** @needs all-cpu */
+/** @needs alone */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../../tools/eventually';

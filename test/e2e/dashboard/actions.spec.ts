@@ -1,8 +1,8 @@
+/** @needs chromium postgres */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Page } from 'playwright-core';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { violations } from './accessibility';
 import { DashboardLab } from './dashboard';
 
@@ -36,7 +36,7 @@ metadata: { name: backup }
 spec: { schedule: 0 0 1 1 *, jobTemplate: { spec: { template: { spec: { restartPolicy: Never, containers: [{ name: main, image: x }] } } } } }
 `;
 
-describeWith(['postgres', 'chromium'], 'actions of the dashboard', () => {
+describe('actions of the dashboard', () => {
   let lab: DashboardLab;
   let page: Page;
   beforeAll(async () => {

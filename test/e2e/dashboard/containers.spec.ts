@@ -1,6 +1,6 @@
+/** @needs root chromium postgres */
 import { type Page } from 'playwright-core';
 import { container } from '../../tools/pod-lab';
-import { describeWith } from '../../tools/requirements';
 import { violations } from './accessibility';
 import { DashboardLab } from './dashboard';
 
@@ -44,7 +44,7 @@ const pods = [
   pod('crash', container('main', 'echo last words; exit 3')),
 ];
 
-describeWith(['root', 'ip', 'nft', 'postgres', 'chromium'], 'logs, terminal, usage and YAML in the dashboard', () => {
+describe('logs, terminal, usage and YAML in the dashboard', () => {
   let lab: DashboardLab;
   let page: Page;
   beforeAll(async () => {

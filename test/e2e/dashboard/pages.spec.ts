@@ -1,9 +1,9 @@
+/** @needs chromium postgres */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { type Page } from 'playwright-core';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { violations } from './accessibility';
 import { DashboardLab } from './dashboard';
 import { describeTeamsAndDomains } from './teams-and-domains';
@@ -75,7 +75,7 @@ function helmSecret(version: number, status: string): object {
   };
 }
 
-describeWith(['postgres', 'chromium'], 'the pages of the dashboard', () => {
+describe('the pages of the dashboard', () => {
   let lab: DashboardLab;
   let page: Page;
   beforeAll(async () => {

@@ -1,7 +1,7 @@
+/** @needs chromium postgres */
 import { type Page } from 'playwright-core';
 import type { BackupList, ServerList, VolumeList } from '#servers-api';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { violations } from './accessibility';
 import { DashboardLab } from './dashboard';
 
@@ -55,7 +55,7 @@ const volumes: VolumeList = {
   unclaimed: [{ volume: 'pvc-old', kind: 'local', state: 'deleted', claim: 'shop0/data', nodes: ['host1'], usedAt: 0 }],
 };
 
-describeWith(['postgres', 'chromium'], 'the states of servers in the dashboard', () => {
+describe('the states of servers in the dashboard', () => {
   let lab: DashboardLab;
   let page: Page;
   beforeAll(async () => {

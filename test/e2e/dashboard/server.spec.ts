@@ -1,13 +1,13 @@
+/** @needs chromium postgres */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Page } from 'playwright-core';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { DashboardLab } from './dashboard';
 import { TestOidcIssuer } from './oidc-issuer';
 
-describeWith(['postgres', 'chromium'], "the dashboard's server", () => {
+describe("the dashboard's server", () => {
   let lab: DashboardLab;
   let issuer: TestOidcIssuer;
   const directory = mkdtempSync(join(tmpdir(), 'oidc-'));

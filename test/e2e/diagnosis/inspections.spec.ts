@@ -1,12 +1,10 @@
-/** @needs little-cpu */
+/** @needs root */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Agent, fetch } from 'undici';
 import { type Cause, type Hop, type Unread } from '#diagnosis';
 import { eventually } from '../../tools/eventually';
 import { NestorCluster } from '../../tools/nestor';
-import { describeWith } from '../../tools/requirements';
-import { podRuntimeNeeds } from '../../tools/run-settings';
 import { deployment, object, service } from './manifests';
 
 /** It logs nothing, and its settings show no port, so only an inspection can tell what it does. */
@@ -42,7 +40,7 @@ function route(host: string, path: string, annotations: object = {}): object {
 const probe = { periodSeconds: 1, timeoutSeconds: 5, httpGet: { port: 8080 } };
 const ports = [{ port: 80, targetPort: 8080 }];
 
-describeWith(podRuntimeNeeds, 'nestor why with running pods', () => {
+describe('nestor why with running pods', () => {
   const cluster = new NestorCluster({ ingress: true, dashboard: true });
   let port = '';
   const apply = (...items: object[]) =>

@@ -1,9 +1,9 @@
+/** @needs root postgres */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../../tools/eventually';
 import { MockElasticsearch } from './mock-elasticsearch';
 import { NestorCluster } from '../../tools/nestor';
-import { describeWith } from '../../tools/requirements';
 
 const count = 20_000;
 /** Writes numbered lines of 1 KiB for about ten seconds. The log is rotated meanwhile. */
@@ -27,7 +27,7 @@ const writer = {
   },
 };
 
-describeWith(['root', 'ip', 'nft', 'postgres'], 'logs during crashes', () => {
+describe('logs during crashes', () => {
   const elasticsearch = new MockElasticsearch();
   let cluster: NestorCluster;
   beforeAll(async () => {

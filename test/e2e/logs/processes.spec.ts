@@ -1,3 +1,4 @@
+/** @needs root nats postgres */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -6,12 +7,11 @@ import { LocalServer } from '#postgres';
 import { silentLogger } from '#telemetry';
 import { ProcessCluster } from '../../processes/cluster/process-cluster';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 
 const run = promisify(execFile);
 const nestor = join(__dirname, '../../../bin/nestor');
 
-describeWith(['nats', 'postgres', 'root'], 'logs in a cluster of processes', () => {
+describe('logs in a cluster of processes', () => {
   let cluster: ProcessCluster;
   let postgres: LocalServer;
 

@@ -1,3 +1,4 @@
+/** @needs postgres */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,12 +15,11 @@ import { BlockReader } from '../../../apps/logs/src/storage/block-reader';
 import { mergeBlocks } from '../../../apps/logs/src/storage/merge-blocks';
 import { migrations } from '../../../apps/logs/src/storage/migrations';
 import { Partitions } from '../../../apps/logs/src/storage/partitions';
-import { describeWith } from '../../tools/requirements';
 
 const day = 24 * 3_600_000;
 const start = Date.parse('2026-03-01T00:00:00Z');
 
-describeWith(['postgres'], 'the storage of logs', () => {
+describe('the storage of logs', () => {
   const directory = mkdtempSync(join(tmpdir(), 'nestor-logs-'));
   const server = new LocalServer({ directory, clock, logger: silentLogger() });
   let database: Database;

@@ -1,14 +1,13 @@
-/** @needs much-cpu */
+/** @needs root nats */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ServersLab, START_MS } from '../../server/servers-lab';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 
 jest.setTimeout(3 * START_MS);
 
 for (const version of readdirSync(__dirname).filter((name) => existsSync(join(__dirname, name, 'server.tar.gz')))) {
-  describeWith(['nats', 'root', 'nft', 'ip'], `a Compose project of commit ${version}`, () => {
+  describe(`a Compose project of commit ${version}`, () => {
     const files = join(__dirname, version);
     const unpack = (name: string): string => `mkdir nestor; tar -xzpf ${files}/${name} -C nestor`;
     const [purge, leave] = ['nestor down --purge', 'nestor server leave --force --delete-volumes'];

@@ -1,3 +1,4 @@
+/** @needs root postgres */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +8,6 @@ import { LocalServer, openDatabase } from '#postgres';
 import { silentLogger } from '#telemetry';
 import { eventually } from '../../tools/eventually';
 import { NestorCluster } from '../../tools/nestor';
-import { describeWith } from '../../tools/requirements';
 
 /** The stored rows grow older with every run. */
 const forever = '200000h';
@@ -46,7 +46,7 @@ async function restoreDump(home: string, file: string): Promise<void> {
 }
 
 for (const version of readdirSync(__dirname).filter((name) => existsSync(join(__dirname, name, 'postgres.sql')))) {
-  describeWith(['postgres', 'root', 'ip', 'nft'], `volumes, history and logs of commit ${version}`, () => {
+  describe(`volumes, history and logs of commit ${version}`, () => {
     const cluster = new NestorCluster({ runtime: 'fake', dashboard: true, logs: true, env, within });
     const kubectl = (command: string): Promise<string> => cluster.kubectl(...command.split(' '));
     let dispatcher: Agent;

@@ -1,4 +1,4 @@
-/** @needs docker */
+/** @needs root docker */
 import { execFile, execFileSync } from 'node:child_process';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,6 @@ import { FakeRegistry } from '../../engine/runtime/images/fake-registry';
 import { digestOf, imageOf, indexOf, makeTar, mediaTypes, saveWithIndex } from '../../engine/runtime/images/made-image';
 import { StoreLab } from '../../engine/runtime/images/store-lab';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { GatewaysLab } from './gateways-lab';
 import { configOf, layerOf } from './layers';
 import { startNode } from './node';
@@ -23,7 +22,7 @@ const variantsOf = (text: string) => ({
   amd64: imageOf([layerOf(`${text} for amd64`)], {}, 'amd64'),
 });
 
-describeWith(['root', 'docker'], 'the platforms of images, uploaded by a user who may not list nodes', () => {
+describe('the platforms of images, uploaded by a user who may not list nodes', () => {
   let lab: GatewaysLab;
   let stores: StoreLab;
   let registry: FakeRegistry;

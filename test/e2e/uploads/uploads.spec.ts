@@ -1,3 +1,4 @@
+/** @needs root */
 import { execFile, execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,7 +14,6 @@ import { digestOf, imageOf } from '../../engine/runtime/images/made-image';
 import { StoreLab } from '../../engine/runtime/images/store-lab';
 import { eventually } from '../../tools/eventually';
 import { helmPath } from '../../tools/kubernetes-clients';
-import { describeWith } from '../../tools/requirements';
 import { GatewaysLab } from './gateways-lab';
 import { configOf, layerOf } from './layers';
 import { startNode } from './node';
@@ -29,7 +29,7 @@ const containers = [{ name: 'main', image: 'app' }];
 const template = { metadata: { labels: { app: 'app' } }, spec: { containers } };
 const selector = { matchLabels: { app: 'app' } };
 
-describeWith(['root'], 'uploaded images', () => {
+describe('uploaded images', () => {
   let lab: GatewaysLab;
   let stores: StoreLab;
   let namespace: string;

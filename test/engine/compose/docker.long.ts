@@ -1,14 +1,13 @@
-/** @needs docker */
+/** @needs root docker busybox nginx postgres redis */
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NestorCluster } from '../../tools/nestor';
-import { describeWith } from '../../tools/requirements';
 import { UnprivilegedUser } from '../../tools/unprivileged-user';
 import { volumeImage } from './image-volumes';
-import { describeShop, serversImage, shopNeeds } from './shop';
+import { describeShop, serversImage } from './shop';
 
-describeWith(['docker', ...shopNeeds], 'a Compose project of a member of the group docker', () => {
+describe('a Compose project of a member of the group docker', () => {
   const user = new UnprivilegedUser({ groups: ['docker'], hasAllPrograms: true });
 
   describeShop(new NestorCluster({ runtime: 'auto', user }), (shop) => {

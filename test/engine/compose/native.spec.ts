@@ -1,13 +1,13 @@
+/** @needs root busybox nginx postgres redis */
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { NestorCluster } from '../../tools/nestor';
-import { describeWith } from '../../tools/requirements';
 import { describeDailyCommands } from './daily-commands';
-import { describeShop, shopNeeds } from './shop';
+import { describeShop } from './shop';
 
-describeWith(shopNeeds, 'a Compose project without an engine', () => {
+describe('a Compose project without an engine', () => {
   const cluster = new NestorCluster({ runtime: 'native' });
 
   describeShop(cluster, (shop) => {

@@ -1,12 +1,12 @@
+/** @needs docker-compose */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { exportProject, loadProject } from '#compose';
-import { describeWith } from '../../tools/requirements';
 import { comparable, referenceConfig } from './reference';
 
 const env = { HOME: homedir(), TOKEN: 'token', SHOP_KEY: 'key', INHERITED: 'from the shell' };
 
-describeWith(['composeReference'], 'the loader', () => {
+describe('the loader', () => {
   it.each([
     { name: 'every-key' },
     { name: 'shop', profiles: ['built'] },

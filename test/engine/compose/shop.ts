@@ -4,10 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from '../../tools/eventually';
 import { type NestorCluster } from '../../tools/nestor';
-import { type Requirement } from '../../tools/requirements';
 import { describeImageVolumes } from './image-volumes';
 
-export const shopNeeds: readonly Requirement[] = ['root', 'nft', 'ip', 'postgres', 'redis', 'nginx', 'busybox'];
 export const serversImage = 'nestor-test/servers';
 const SLOW_MS = 240_000;
 

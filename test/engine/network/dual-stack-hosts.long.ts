@@ -1,10 +1,9 @@
-/** @needs much-cpu */
+/** @needs root nats dockerd */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Node, type Pod, type Service } from '#api';
 import { ipFamily, isInCidr } from '#network';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { MachinesLab } from './machines-lab';
 
 const NODE_PORT = 30_080;
@@ -19,7 +18,7 @@ const ranges = {
 const urlOf = (ip: string, port = 80): string => (ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`);
 const ipv6Of = (host: string): string => `fd00:192::1${host.slice(-1)}`;
 
-describeWith(['dockerd', 'nats', 'root', 'nft', 'ip'], 'a dual-stack cluster on three machines', () => {
+describe('a dual-stack cluster on three machines', () => {
   let lab: MachinesLab;
   /** Both addresses of the pods `on-host1` …, by host. */
   const ips = new Map<string, readonly string[]>();

@@ -1,6 +1,6 @@
+/** @needs root */
 import { createPolicyHost } from '#host-network';
 import { renderNft, renderNftChange } from '#network';
-import { describeWith } from '../../tools/requirements';
 import { HostsLab } from './hosts-lab';
 
 const name = 'nestor-lab/policies';
@@ -12,7 +12,7 @@ const dropping = (port: number) => ({
   sets: new Map(),
 });
 
-describeWith(['root', 'ip', 'nft'], 'a table of nftables', () => {
+describe('a table of nftables', () => {
   let lab: HostsLab;
   beforeAll(async () => {
     lab = await HostsLab.create(1, false);

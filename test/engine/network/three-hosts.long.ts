@@ -1,10 +1,9 @@
-/** @needs much-cpu */
+/** @needs root nats dockerd */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Ingress, type Node, type Pod, type PodSpec, type Service, type ServiceSpec } from '#api';
 import { announcerOf, isInCidr, nthAddress, overlayDeviceName } from '#network';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { AddressWatch } from './address-watch';
 import { MachinesLab } from './machines-lab';
 
@@ -75,7 +74,7 @@ function ingress(service: string): Ingress {
   };
 }
 
-describeWith(['dockerd', 'nats', 'root', 'nft', 'ip'], 'three machines, each with its own Docker', () => {
+describe('three machines, each with its own Docker', () => {
   let lab: MachinesLab;
   /** Addresses of the pods `on-host1` …, by host. */
   const ips = new Map<string, string>();

@@ -1,3 +1,4 @@
+/** @needs root busybox wireguard */
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +7,6 @@ import { applyWireGuard, removeWireGuard } from '#host-network/wireguard';
 import { computeOverlay, computeWireGuard, overlayDeviceName, renderFirewall, ServiceTable, wireGuard } from '#network';
 import { silentLogger } from '#telemetry';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { captureSwitch } from './capture';
 import { HostsLab, type LabHost, nodeOf } from './hosts-lab';
 
@@ -14,7 +14,7 @@ const { clusterCidr, ipv6ClusterCidr } = HostsLab;
 /** The payload of each ping. */
 const PAYLOAD = 'Z'.repeat(32);
 
-describeWith(['root', 'nft', 'ip', 'busybox', 'wireguard'], 'two hosts with WireGuard, and one outside', () => {
+describe('two hosts with WireGuard, and one outside', () => {
   let lab: HostsLab;
   let directory: string;
   let a: LabHost, b: LabHost, outside: LabHost;

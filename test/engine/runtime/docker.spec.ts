@@ -1,4 +1,4 @@
-/** @needs docker */
+/** @needs root docker */
 import { execFile, execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,6 @@ import { connectToDocker, createDockerRuntime, type DockerRuntime } from '#runti
 import { systemClock } from '#machinery';
 import { withHostMutex } from '#process';
 import { silentLogger } from '#telemetry';
-import { describeWith } from '../../tools/requirements';
 import { configOf, layerOf } from '../../e2e/uploads/layers';
 import { containerOf, describeContainerRuntime, sandboxOf } from './container-runtime.contract';
 import { FakeRegistry } from './images/fake-registry';
@@ -23,7 +22,7 @@ const second = 16 + (process.pid % 200);
 let last = 1;
 const nextIp = (): string => `10.199.${second}.${++last}`;
 
-describeWith(['docker', 'root'], 'the Docker runtime implements the contract', () => {
+describe('the Docker runtime implements the contract', () => {
   const connection = connectToDocker();
   let runtime: DockerRuntime;
 
@@ -51,7 +50,7 @@ describeWith(['docker', 'root'], 'the Docker runtime implements the contract', (
   });
 });
 
-describeWith(['docker', 'root'], 'pods on Docker', () => {
+describe('pods on Docker', () => {
   const own = `${cluster}-b`;
   const subnet = `10.198.${second}`;
   const connection = connectToDocker();

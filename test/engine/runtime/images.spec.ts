@@ -1,11 +1,10 @@
-/** @needs docker */
+/** @needs root docker registry */
 import { execFileSync } from 'node:child_process';
 import { createReadStream, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { ensureStoredLocalImages } from '#images';
-import { describeWith } from '../../tools/requirements';
 import { descriptorOf, digestOf, imageOf, makeImage, makeTar, mediaTypes } from './images/made-image';
 import { RegistryProcess } from './images/registry-process';
 import { StoreLab } from './images/store-lab';
@@ -25,7 +24,7 @@ const above = [
   { name: 'tmp/file', content: 'implied', uid: 12, mode: 0o4755 },
 ] as const;
 
-describeWith(['registry', 'root'], 'images of a registry', () => {
+describe('images of a registry', () => {
   let open: RegistryProcess;
   let closed: RegistryProcess;
   const lab = new StoreLab();
@@ -138,7 +137,7 @@ describeWith(['registry', 'root'], 'images of a registry', () => {
   });
 });
 
-describeWith(['root'], 'images of archives', () => {
+describe('images of archives', () => {
   const lab = new StoreLab();
   afterAll(() => lab.remove());
 
@@ -215,7 +214,7 @@ describeWith(['root'], 'images of archives', () => {
   });
 });
 
-describeWith(['root'], 'built-in images', () => {
+describe('built-in images', () => {
   const lab = new StoreLab();
   afterAll(() => lab.remove());
 
@@ -237,7 +236,7 @@ describeWith(['root'], 'built-in images', () => {
   });
 });
 
-describeWith(['docker', 'registry', 'root'], 'images of Docker', () => {
+describe('images of Docker', () => {
   const lab = new StoreLab();
   const names: string[] = [];
   let registry: RegistryProcess;

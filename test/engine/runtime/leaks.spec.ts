@@ -1,5 +1,4 @@
-/** @needs all-cpu-when-long */
-import { describeWith } from '../../tools/requirements';
+/** @needs root nats runc alone-when-long */
 import { isLong, seed as runSeed } from '../../tools/run-settings';
 import { runLeaks } from './leaks/leaks';
 
@@ -10,25 +9,19 @@ const minutes = env('LEAKS_MINUTES', isLong ? 5 : 0.25);
 const pods = env('LEAKS_PODS', isLong ? 100 : 25);
 const seed = env('LEAKS_SEED', runSeed);
 
-describeWith(
-  ['runc', 'root', 'ip', 'nft', 'nats'],
-  'a node on the native runtime whose agent is killed repeatedly',
-  () => {
-    it(
-      'leaks no resources of pods, and restarts containers only when they were killed',
-      async () => {
-        const say = (line: string): void =>
-          void process.stderr.write(`leaks (seed ${seed}, ${process.uptime().toFixed(0)} s): ${line}\n`);
-        const { faults, left, counts } = await runLeaks({ durationMs: minutes * 60_000, pods, seed, say });
-        say(
-          JSON.stringify({ ...counts, left: Object.fromEntries(Object.entries(left).map(([k, v]) => [k, v.length])) }),
-        );
-        expect({ faults, left: Object.values(left).flat() }).toEqual({ faults: [], left: [] });
-        // Make sure that the test did something.
-        expect(counts['agents killed']).toBeGreaterThan(0);
-        expect(counts['removed']).toBeGreaterThan(0);
-      },
-      minutes * 60_000 + 420_000,
-    );
-  },
-);
+describe('a node on the native runtime whose agent is killed repeatedly', () => {
+  it(
+    'leaks no resources of pods, and restarts containers only when they were killed',
+    async () => {
+      const say = (line: string): void =>
+        void process.stderr.write(`leaks (seed ${seed}, ${process.uptime().toFixed(0)} s): ${line}\n`);
+      const { faults, left, counts } = await runLeaks({ durationMs: minutes * 60_000, pods, seed, say });
+      say(JSON.stringify({ ...counts, left: Object.fromEntries(Object.entries(left).map(([k, v]) => [k, v.length])) }));
+      expect({ faults, left: Object.values(left).flat() }).toEqual({ faults: [], left: [] });
+      // Make sure that the test did something.
+      expect(counts['agents killed']).toBeGreaterThan(0);
+      expect(counts['removed']).toBeGreaterThan(0);
+    },
+    minutes * 60_000 + 420_000,
+  );
+});

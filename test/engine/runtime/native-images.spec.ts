@@ -1,3 +1,4 @@
+/** @needs root */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statfsSync } from 'node:fs';
@@ -9,7 +10,6 @@ import { systemClock } from '#machinery';
 import { withHostMutex } from '#process';
 import { createNativeRuntime, type NativeRuntime, purgeNative } from '#runtime';
 import { silentLogger } from '#telemetry';
-import { describeWith } from '../../tools/requirements';
 import { configOf, layerOf } from '../../e2e/uploads/layers';
 import { FakeRegistry } from './images/fake-registry';
 import { digestOf, type LayerEntry, makeImage } from './images/made-image';
@@ -17,7 +17,7 @@ import { Pods } from './pods.contract';
 
 const mib = 2 ** 20;
 
-describeWith(['root', 'ip', 'nft'], 'images on the native runtime', () => {
+describe('images on the native runtime', () => {
   const home = mkdtempSync(join(tmpdir(), 'nestor-native-images-'));
   const cluster = `native-${process.pid}-images`;
   const subnet = `10.194.${16 + (process.pid % 200)}`;

@@ -1,3 +1,4 @@
+/** @needs root cni crun runc */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -16,7 +17,6 @@ import {
   type WantedPrograms,
 } from '#runtime';
 import { silentLogger } from '#telemetry';
-import { describeWith, type Requirement } from '../../tools/requirements';
 import { onlyInLongRun } from '../../tools/run-settings';
 import { describeCni } from './cni.contract';
 import { Collector, containerOf, describeContainerRuntime, sandboxOf } from './container-runtime.contract';
@@ -30,12 +30,11 @@ const image = 'nestor.local/node';
 const imageHome = mkdtempSync(join(tmpdir(), 'nestor-native-images-'));
 afterAll(() => rmSync(imageHome, { recursive: true }));
 
-const ociRuntimes: readonly { name: string; needs: readonly Requirement[]; subnet: string; wanted: WantedPrograms }[] =
-  [
-    { name: 'crun', needs: ['crun'], subnet: '10.196', wanted: { runtime: 'crun' } },
-    { name: 'runc', needs: ['runc'], subnet: '10.197', wanted: { runtime: 'runc' } },
-    { name: "Nestor's launcher", needs: [], subnet: '10.195', wanted: { runtime: 'launcher' } },
-  ];
+const ociRuntimes: readonly { name: string; subnet: string; wanted: WantedPrograms }[] = [
+  { name: 'crun', subnet: '10.196', wanted: { runtime: 'crun' } },
+  { name: 'runc', subnet: '10.197', wanted: { runtime: 'runc' } },
+  { name: "Nestor's launcher", subnet: '10.195', wanted: { runtime: 'launcher' } },
+];
 
 /** The expected limit of open files in a container: the limit of this process, but at most 1048576. */
 function openFiles(): number {
@@ -87,7 +86,7 @@ class NativeLab {
   }
 }
 
-describeWith(['root', 'ip', 'nft', 'cni'], 'pods connected by CNI plugins', () => {
+describe('pods connected by CNI plugins', () => {
   describeCni(`10.194.${second}.0/24`, (configurations) => {
     const directories = { configurations, plugins: ['/usr/lib/cni'] };
     const lab = new NativeLab(`native-${process.pid}-d`, `10.193.${second}`, {}, directories);
@@ -101,8 +100,8 @@ describeWith(['root', 'ip', 'nft', 'cni'], 'pods connected by CNI plugins', () =
   });
 });
 
-function describeOciRuntime({ name, needs, subnet, wanted }: (typeof ociRuntimes)[number]): void {
-  describeWith([...needs, 'root', 'ip', 'nft'], 'the native runtime implements the contract', () => {
+function describeOciRuntime({ name, subnet, wanted }: (typeof ociRuntimes)[number]): void {
+  describe('the native runtime implements the contract', () => {
     describeContainerRuntime(
       async () => {
         const lab = new NativeLab(`native-${process.pid}-a`, `${subnet}.${second}`, wanted);
@@ -113,7 +112,7 @@ function describeOciRuntime({ name, needs, subnet, wanted }: (typeof ociRuntimes
     );
   });
 
-  describeWith([...needs, 'root', 'ip', 'nft'], 'pods on the native runtime', () => {
+  describe('pods on the native runtime', () => {
     let lab: NativeLab;
     let runtime: NativeRuntime;
     let pods: Pods;

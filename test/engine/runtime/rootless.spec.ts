@@ -1,9 +1,9 @@
+/** @needs root */
 import { execFile } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { UnprivilegedUser } from '../../tools/unprivileged-user';
-import { describeWith } from '../../tools/requirements';
 
 const run = promisify(execFile);
 const root = join(__dirname, '../../..');
@@ -33,7 +33,7 @@ interface Report {
   }[];
 }
 
-describeWith(['root', 'ip', 'nft'], 'the native runtime without root', () => {
+describe('the native runtime without root', () => {
   const user = new UnprivilegedUser();
   const directory = join(user.home, 'namespace');
   const [program = '', ...asUser] = user.command;

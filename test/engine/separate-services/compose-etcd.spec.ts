@@ -1,4 +1,4 @@
-/** @needs docker all-cpu */
+/** @needs root docker debootstrap docker-compose etcd alone */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -8,8 +8,7 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { eventually } from '../../tools/eventually';
 import { RawApi } from '../../tools/raw-api';
-import { describeWith } from '../../tools/requirements';
-import { composeNeeds, poll, useHelloCluster } from './hello-cluster';
+import { poll, useHelloCluster } from './hello-cluster';
 
 const run = promisify(execFile);
 const members = ['store-0', 'store-1', 'store-2'];
@@ -31,7 +30,7 @@ async function watchEvents(api: RawApi, path: string): Promise<readonly string[]
   return events;
 }
 
-describeWith([...composeNeeds, 'etcd'], 'docker-compose.etcd.yml', () => {
+describe('docker-compose.etcd.yml', () => {
   const { project, kubectl, names } = useHelloCluster('etcd');
   const etcdctl = (member: string, ...args: string[]): Promise<string> =>
     project.compose('exec', '-T', member, 'etcdctl', ...args);

@@ -1,10 +1,9 @@
-/** @needs docker all-cpu */
+/** @needs root docker debootstrap docker-compose alone */
 import { eventually } from '../../tools/eventually';
 import { RawApi } from '../../tools/raw-api';
-import { describeWith } from '../../tools/requirements';
-import { composeNeeds, hello, PATIENCE_MS, poll, useHelloCluster } from './hello-cluster';
+import { hello, PATIENCE_MS, poll, useHelloCluster } from './hello-cluster';
 
-describeWith(composeNeeds, 'docker-compose.yml with optional services and more failures', () => {
+describe('docker-compose.yml with optional services and more failures', () => {
   const { project, kubectl, expectToSurviveKill } = useHelloCluster();
 
   it('starts the ingress and the federation on request', async () => {

@@ -1,11 +1,10 @@
-/** @needs docker all-cpu */
+/** @needs root docker debootstrap docker-compose alone */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
-import { composeNeeds, hello, useHelloCluster } from './hello-cluster';
+import { hello, useHelloCluster } from './hello-cluster';
 
-describeWith(composeNeeds, 'docker-compose.yml', () => {
+describe('docker-compose.yml', () => {
   const { project, kubectl, names, expectToSurviveKill } = useHelloCluster();
 
   it('has only healthy services, and a pod range for each node', async () => {

@@ -2,10 +2,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../../tools/eventually';
 import { RawApi } from '../../tools/raw-api';
-import { type Requirement } from '../../tools/requirements';
 import { ComposeProject, type StoreVariant } from './compose-project';
 
-export const composeNeeds: readonly Requirement[] = ['docker', 'composeReference', 'debootstrap', 'root', 'nft'];
 const NODE_PORT = 30_961;
 /** Time limit of requests. A shorter one could fail just because the machine is busy. */
 export const PATIENCE_MS = 10_000;

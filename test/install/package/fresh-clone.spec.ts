@@ -1,11 +1,11 @@
-/** @needs network most-cpu */
+/** @needs network */
 // The README's commands in a copy of the sources. They run on the Node in NESTOR_TEST_NODE, if that is set.
 import { spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join, relative } from 'node:path';
 
-const NOT_SOURCES = /^(\.git|dist|release|coverage|test-results)$|(^|\/)(node_modules|src\/generated)$/;
+const NOT_SOURCES = /^(\.git|\.prepare\.lock|dist|release|coverage|test-results)$|(^|\/)(node_modules|src\/generated)$/;
 const LIMIT_MS = 1_500_000;
 
 const root = join(__dirname, '../../..');
@@ -33,8 +33,9 @@ beforeAll(() => {
   inClone('git', 'add', '--all');
 });
 afterAll(() => {
-  const [report, copy] = [join(clone, 'test-results/report.json'), process.env['NESTOR_TEST_CLONE_REPORT']];
-  if (copy !== undefined && existsSync(report)) cpSync(report, copy);
+  const report = join(clone, 'test-results/latest/report.json');
+  const results = process.env['NESTOR_TEST_RESULTS'];
+  if (results !== undefined && existsSync(report)) cpSync(report, join(results, 'report-of-clone.json'));
   rmSync(directory, { recursive: true });
 });
 

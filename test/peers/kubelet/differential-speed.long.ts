@@ -1,10 +1,10 @@
+/** @needs root nats busybox cni kubelet */
 import { once } from 'node:events';
 import http from 'node:http';
 import { createInterface } from 'node:readline';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Pod } from '#api';
 import { ServersLab } from '../../server/servers-lab';
-import { describeWith } from '../../tools/requirements';
 import { DifferentialLab, NODES } from './differential-lab';
 import { BUSYBOX, busyboxImage } from './kubelet';
 
@@ -24,7 +24,7 @@ done`;
 
 jest.setTimeout(15 * 60_000);
 
-describeWith(['kubelet', 'cni', 'busybox', 'nats', 'root', 'nft', 'ip'], 'the speed of a node beside a kubelet', () => {
+describe('the speed of a node beside a kubelet', () => {
   let lab: DifferentialLab;
   beforeAll(async () => {
     lab = new DifferentialLab(await ServersLab.create(2));

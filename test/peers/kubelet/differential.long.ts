@@ -1,11 +1,11 @@
+/** @needs root nats busybox cni kubelet */
 import { ServersLab } from '../../server/servers-lab';
-import { describeWith } from '../../tools/requirements';
 import { describeComparison } from './differential-comparison';
 import { DifferentialLab } from './differential-lab';
 
 jest.setTimeout(10 * 60_000);
 
-describeWith(['kubelet', 'cni', 'busybox', 'nats', 'root', 'nft', 'ip'], 'a node beside a kubelet', () => {
+describe('a node beside a kubelet', () => {
   let lab: DifferentialLab;
 
   beforeAll(async () => {

@@ -1,3 +1,4 @@
+/** @needs root */
 import { execFile } from 'node:child_process';
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -9,7 +10,6 @@ import { type KubernetesObject, parseYamlDocuments } from '#machinery';
 import { importImage } from '../real-software/local-image';
 import { eventually } from '../../tools/eventually';
 import { NestorCluster } from '../../tools/nestor';
-import { describeWith } from '../../tools/requirements';
 
 const root = join(__dirname, '../../..');
 const example = join(root, 'examples/operator');
@@ -42,7 +42,7 @@ function withCommand(object: KubernetesObject): KubernetesObject {
   return object;
 }
 
-describeWith(['root', 'ip', 'nft'], 'the example operator in pods, with its generated manifests', () => {
+describe('the example operator in pods, with its generated manifests', () => {
   const cluster = new NestorCluster({ runtime: 'native' }, 'v36');
   const inOwnNamespace = (...args: string[]) => cluster.kubectl('-n', 'site-operator', ...args);
   let directory: string;

@@ -1,3 +1,4 @@
+/** @needs kube-apiserver */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -7,10 +8,9 @@ import { connect } from '#operator';
 import { adminRequest, apiServerRequest, createCa, issueCertificate, kubeconfig as kubeconfigText } from '#pki';
 import { eventually } from '../../tools/eventually';
 import { freePorts } from '../../tools/free-ports';
-import { describeWith } from '../../tools/requirements';
 import { describeOperators } from './scenario';
 
-describeWith(['kube-apiserver'], "operators on upstream's kube-apiserver and etcd", () => {
+describe("operators on upstream's kube-apiserver and etcd", () => {
   const programs: ChildProcess[] = [];
   let directory: string;
   let kubeconfig: string;

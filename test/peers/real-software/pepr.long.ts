@@ -1,3 +1,4 @@
+/** @needs root pepr */
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -7,7 +8,6 @@ import { type KubernetesObject, parseYamlDocuments } from '#machinery';
 import { eventually } from '../../tools/eventually';
 import { NestorCluster } from '../../tools/nestor';
 import { container, idle } from '../../tools/pod-lab';
-import { describeWith } from '../../tools/requirements';
 import { importImage } from './local-image';
 
 const run = promisify(execFile);
@@ -28,7 +28,7 @@ async function buildManifests(): Promise<object[]> {
   });
 }
 
-describeWith(['root', 'ip', 'nft', 'pepr'], 'a webhook made with Pepr', () => {
+describe('a webhook made with Pepr', () => {
   const cluster = new NestorCluster({ runtime: 'native' }, 'v36');
   const createPod = async (name: string, more: object = {}): Promise<Pod> => {
     const spec = { terminationGracePeriodSeconds: 1, containers: [container('main', idle)], ...more };

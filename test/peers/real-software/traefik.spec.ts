@@ -1,3 +1,4 @@
+/** @needs root traefik */
 import { execFile, execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -11,7 +12,6 @@ import { eventually } from '../../tools/eventually';
 import { KubernetesApi } from '../../tools/kubernetes-api';
 import { helmPath } from '../../tools/kubernetes-clients';
 import { NestorCluster } from '../../tools/nestor';
-import { describeWith } from '../../tools/requirements';
 import { Traffic } from '../../tools/traffic';
 import { importImage } from './local-image';
 
@@ -25,7 +25,7 @@ const BALLAST_BYTES = 720_000;
 /** From empty to the limit, and around each power of two, where buffers grow. */
 const sizes = [0, MIB - 100, ...[7, 12, 14, 16, 18, 19].flatMap((power) => [2 ** power - 1, 2 ** power + 1])];
 
-describeWith(['root', 'ip', 'nft', 'traefik'], 'Traefik from a Helm chart whose release is nearly 1 MiB', () => {
+describe('Traefik from a Helm chart whose release is nearly 1 MiB', () => {
   const cluster = new NestorCluster({ runtime: 'native' }, 'v36');
   let scratch: string;
   let api: KubernetesApi;

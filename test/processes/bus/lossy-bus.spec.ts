@@ -1,3 +1,4 @@
+/** @needs nats */
 import { type Resource, resources } from '#api';
 import { type Bus, createNatsBus } from '#bus';
 import { type ListOptions, type ObjectClient, createBusClient, createHttpClient } from '#client';
@@ -11,7 +12,6 @@ import { seededRandom } from '#testing';
 import { createGateway } from '../../../apps/gateway';
 import { apiDigests } from '../../tools/api-digests';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { isLong, seed } from '../../tools/run-settings';
 import { churn } from './churn';
 import { forgetful, type ForgetfulStore } from './forgetful-store';
@@ -62,7 +62,7 @@ function follow(informer: Informer<KubernetesObject>, contradictions: string[]):
   });
 }
 
-describeWith(['nats'], 'informers on a bus that loses messages', () => {
+describe('informers on a bus that loses messages', () => {
   jest.setTimeout(CHURN_MS + 90_000);
   const stops: (() => Promise<void> | void)[] = [];
   const components: Component[] = [];

@@ -1,5 +1,4 @@
-/** @needs much-cpu */
-import { describeWith } from '../../tools/requirements';
+/** @needs root faketime */
 import { isLong, seed as runSeed } from '../../tools/run-settings';
 import { runChaos } from './chaos';
 import { etcdMembers, nestorMembers } from './member-kind';
@@ -17,7 +16,7 @@ const selectedFaults = Object.entries(isEtcd ? faults : { ...faults, ...nestorFa
   faultPattern.test(name),
 );
 
-describeWith(['root', 'ip', 'nft', isEtcd ? 'etcd' : 'faketime'], 'with injected faults', () => {
+describe('with injected faults', () => {
   it.each(sizes)(
     'a store of %i members stays consistent and loses no acknowledged write',
     async (size) => {

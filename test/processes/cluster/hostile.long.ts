@@ -1,4 +1,4 @@
-/** @needs much-cpu */
+/** @needs root nats */
 import { X509Certificate } from 'node:crypto';
 import { execFileSync } from 'node:child_process';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
@@ -19,7 +19,6 @@ import { DnsFlood } from '../../tools/dns-flood';
 import { eventually } from '../../tools/eventually';
 import { freePorts } from '../../tools/free-ports';
 import { listeningPorts, residentMemory } from '../../tools/listening-ports';
-import { describeWith } from '../../tools/requirements';
 import { hostileBytes, smuggled, throwAt } from './hostile-bytes';
 import { ManagedProcess } from '../../tools/managed-process';
 import { electedApps, ProcessCluster } from './process-cluster';
@@ -44,7 +43,7 @@ function fillDisk(file: string): void {
 }
 
 /** Every process must keep running and working despite invalid requests, misused credentials of components, and a full disk. */
-describeWith(['nats', 'root'], 'a cluster of processes with hostile clients', () => {
+describe('a cluster of processes with hostile clients', () => {
   const disk = mkdtempSync(join(tmpdir(), 'nestor-disk-'));
   let cluster: ProcessCluster;
   let balancer: ManagedProcess;

@@ -1,4 +1,4 @@
-/** @needs any-runtime much-cpu */
+/** @needs any-runtime nats */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -7,8 +7,7 @@ import { type DeepReadonly } from '#machinery';
 import { Random } from '#testing';
 import { eventually } from '../../tools/eventually';
 import { NestorCluster } from '../../tools/nestor';
-import { describeWith } from '../../tools/requirements';
-import { isLong, onlyInLongRun, podRuntime, podRuntimeNeeds, seed } from '../../tools/run-settings';
+import { isLong, onlyInLongRun, podRuntime, seed } from '../../tools/run-settings';
 import { electedApps, ProcessCluster } from './process-cluster';
 
 const largest = 3;
@@ -105,7 +104,7 @@ async function runThroughKills({ directory, kubectl, restart }: Victim, kills: n
 }
 
 onlyInLongRun(() => {
-  describeWith([...podRuntimeNeeds, 'nats'], 'a StatefulSet while processes are killed', () => {
+  describe('a StatefulSet while processes are killed', () => {
     let cluster: ProcessCluster;
     const controllers = [
       'scheduler',
@@ -146,7 +145,7 @@ onlyInLongRun(() => {
   });
 });
 
-describeWith(podRuntimeNeeds, 'a StatefulSet while its cluster is killed', () => {
+describe('a StatefulSet while its cluster is killed', () => {
   const cluster = new NestorCluster();
   beforeAll(() => cluster.up());
   afterAll(() => cluster.purge());

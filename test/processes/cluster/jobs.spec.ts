@@ -1,4 +1,4 @@
-/** @needs much-cpu */
+/** @needs nats */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -7,7 +7,6 @@ import { type DeepReadonly } from '#machinery';
 import { seededRandom } from '#testing';
 import { eventually } from '../../tools/eventually';
 import { NestorCluster } from '../../tools/nestor';
-import { describeWith } from '../../tools/requirements';
 import { isLong, onlyInLongRun, seed } from '../../tools/run-settings';
 import { electedApps, ProcessCluster } from './process-cluster';
 
@@ -76,7 +75,7 @@ async function runThroughKills({ directory, kubectl, restart }: Victim, kills: n
 }
 
 onlyInLongRun(() => {
-  describeWith(['nats'], 'a Job whose controller is killed', () => {
+  describe('a Job whose controller is killed', () => {
     let cluster: ProcessCluster;
     beforeAll(async () => {
       const needed = ['gateway', 'scheduler', 'resource-controller', 'node-controller'];

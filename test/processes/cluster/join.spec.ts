@@ -1,4 +1,4 @@
-/** @needs much-cpu */
+/** @needs nats */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -7,14 +7,13 @@ import { get } from 'node:https';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { ManagedProcess } from '../../tools/managed-process';
 import { ProcessCluster } from './process-cluster';
 
 const run = promisify(execFile);
 const nestor = join(__dirname, '../../../bin/nestor');
 
-describeWith(['nats'], 'a machine that joins a cluster of processes', () => {
+describe('a machine that joins a cluster of processes', () => {
   let cluster: ProcessCluster;
   let machine: ManagedProcess;
   let words: string[];

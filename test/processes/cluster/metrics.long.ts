@@ -1,11 +1,10 @@
-/** @needs much-cpu */
+/** @needs nats */
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { ProcessCluster, requiredApps } from './process-cluster';
 
 const measured = /^web-\S+ +\d+m +\d+Mi *$/gm;
 
-describeWith(['nats'], 'metrics of a cluster of processes', () => {
+describe('metrics of a cluster of processes', () => {
   let cluster: ProcessCluster;
   const top = (...args: string[]): Promise<string> => cluster.kubectl('top', ...args, '--no-headers');
 

@@ -1,4 +1,4 @@
-/** @needs much-cpu */
+/** @needs nats */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,6 @@ import { electedComponents } from '../../../apps/components';
 import { eventually } from '../../tools/eventually';
 import { freePorts } from '../../tools/free-ports';
 import { NestorCluster } from '../../tools/nestor';
-import { describeWith } from '../../tools/requirements';
 import { ProcessGroup } from '../../tools/process-group';
 
 const nestor = [process.execPath, join(__dirname, '../../../bin/nestor')] as const;
@@ -38,7 +37,7 @@ async function recordIdleMessages(pki: string, url: string): Promise<Message[]> 
   }, 60_000).finally(() => bus.close());
 }
 
-describeWith(['nats'], 'nestor run', () => {
+describe('nestor run', () => {
   const group = new ProcessGroup();
   const { directory } = group;
   const pki = join(directory, 'pki');

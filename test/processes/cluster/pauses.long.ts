@@ -1,10 +1,9 @@
-/** @needs much-cpu */
+/** @needs nats */
 import { setTimeout as wait } from 'node:timers/promises';
 import { resources } from '#api';
 import { type ClosableObjectClient } from '#client';
 import { seededRandom } from '#testing';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { seed } from '../../tools/run-settings';
 import { informersAgree } from './agreement';
 import { ClusterLoad, deploymentOf, type LoadReport } from './load';
@@ -29,7 +28,7 @@ const groups: readonly (readonly string[])[] = [
   ],
   ['nats'],
 ];
-describeWith(['nats'], 'a cluster of which processes stand still for a while', () => {
+describe('a cluster of which processes stand still for a while', () => {
   jest.setTimeout(240_000);
   const deployments = ['a', 'b', 'c'];
   const written: string[] = [];

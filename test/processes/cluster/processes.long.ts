@@ -1,9 +1,8 @@
-/** @needs much-cpu */
+/** @needs nats */
 import { type DaemonSet, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { ApiError, hasReason } from '#machinery';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { electedApps, ProcessCluster, requiredApps } from './process-cluster';
 
 /** Short, so that another replica replaces a killed leader within seconds. */
@@ -11,7 +10,7 @@ const election = { LEASE_DURATION: '4s', RENEW_DEADLINE: '3s', RETRY_PERIOD: '50
 
 /** All controllers elect their leader with the same code. */
 
-describeWith(['nats'], 'a cluster of processes', () => {
+describe('a cluster of processes', () => {
   let cluster: ProcessCluster;
   let replicas = 3;
 

@@ -1,12 +1,11 @@
-/** @needs any-runtime much-cpu */
+/** @needs any-runtime nats */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { resources } from '#api';
 import { type ClosableObjectClient } from '#client';
 import { hostAddresses } from '#process';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
-import { podRuntime, podRuntimeNeeds } from '../../tools/run-settings';
+import { podRuntime } from '../../tools/run-settings';
 import { Traffic } from '../../tools/traffic';
 import { electedApps, ProcessCluster } from './process-cluster';
 import { isWhole } from './wholeness';
@@ -29,7 +28,7 @@ const victims = [
   ['leader:service-controller', 'gateway-1', 10],
 ] as const;
 
-describeWith([...podRuntimeNeeds, 'nats'], 'a rolling update by many processes', () => {
+describe('a rolling update by many processes', () => {
   jest.setTimeout(240_000);
   let cluster: ProcessCluster;
   let api: ClosableObjectClient;

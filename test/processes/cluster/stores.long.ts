@@ -1,10 +1,9 @@
-/** @needs much-cpu */
+/** @needs nats etcd */
 import { type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { resources } from '#api';
 import { type ClosableObjectClient } from '#client';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { informersAgree } from './agreement';
 import { ClusterLoad, deploymentOf } from './load';
 import { ProcessCluster } from './process-cluster';
@@ -122,6 +121,6 @@ function mainJob(store: 'nestor' | 'etcd', megabytes: number): void {
   });
 }
 
-describeWith(['nats'], 'a cluster on our store', () => mainJob('nestor', 1));
+describe('a cluster on our store', () => mainJob('nestor', 1));
 // Started with a higher --max-request-bytes. etcd's default is the same as our store's.
-describeWith(['nats', 'etcd'], 'a cluster on a real etcd', () => mainJob('etcd', 2));
+describe('a cluster on a real etcd', () => mainJob('etcd', 2));

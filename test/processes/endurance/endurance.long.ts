@@ -1,5 +1,4 @@
-/** @needs much-cpu */
-import { describeWith } from '../../tools/requirements';
+/** @needs nats */
 import { seed as runSeed } from '../../tools/run-settings';
 import { endureRealTime } from './real-time';
 import { endureSimulated } from './simulated';
@@ -31,7 +30,7 @@ if (clock !== 'real')
   });
 
 if (clock !== 'simulated') {
-  describeWith(['nats'], 'a cluster of processes that are killed in turn', () => {
+  describe('a cluster of processes that are killed in turn', () => {
     it(
       'loses nothing, agrees everywhere, and does not grow',
       async () => {

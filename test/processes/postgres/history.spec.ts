@@ -1,3 +1,4 @@
+/** @needs postgres */
 import 'reflect-metadata';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +19,6 @@ import { continueIncarnation, restoredFromAnnotation } from '#teams';
 import { silentLogger } from '#telemetry';
 import { FakeCluster } from '#testing';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 
 const clock = systemClock;
 const logger = silentLogger();
@@ -36,7 +36,7 @@ const hostile = [
 const written = hostile.map(([, stored]) => stored);
 const names = written.map((one) => one.slice(0, 253));
 
-describeWith(['postgres'], "the dashboard's history", () => {
+describe("the dashboard's history", () => {
   const directory = mkdtempSync(join(tmpdir(), 'history-'));
   const server = new LocalServer({ directory, clock, logger });
   let database: Database;

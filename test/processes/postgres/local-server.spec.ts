@@ -1,3 +1,4 @@
+/** @needs postgres */
 import childProcess, { type ChildProcess, execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,7 +9,6 @@ import { type Database, LocalServer, type LocalServerOptions, openDatabase } fro
 import { silentLogger } from '#telemetry';
 import { FakeClock, settle } from '#testing';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 
 class CreateNotes1700000000000 implements MigrationInterface {
   async up(runner: QueryRunner): Promise<void> {
@@ -23,7 +23,7 @@ class CreateNotes1700000000000 implements MigrationInterface {
 const clock = systemClock;
 const logger = silentLogger();
 
-describeWith(['postgres'], "the cluster's own PostgreSQL server", () => {
+describe("the cluster's own PostgreSQL server", () => {
   // Longer than the path of a socket may be.
   const root = mkdtempSync(join(tmpdir(), `postgres-${'x'.repeat(100)}-`));
   const directory = join(root, 'postgres');

@@ -1,3 +1,4 @@
+/** @needs postgres */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +12,6 @@ import { migrations as logs } from '../../../apps/logs/src/storage/migrations';
 import { systemClock } from '#machinery';
 import { type Database, type DatabaseOptions, LocalServer, openDatabase } from '#postgres';
 import { silentLogger } from '#telemetry';
-import { describeWith } from '../../tools/requirements';
 
 /** The migrations of each service, by the name of its schema. */
 const services: Readonly<Record<string, DatabaseOptions['migrations']>> = { dashboard, logs };
@@ -31,7 +31,7 @@ const describeSchema = `
   WHERE schemaname = current_schema() AND tablename NOT IN (SELECT relname FROM partition)
   ORDER BY 1, 2`;
 
-describeWith(['postgres'], 'migrations', () => {
+describe('migrations', () => {
   const directory = mkdtempSync(join(tmpdir(), 'migrations-'));
   const server = new LocalServer({ directory, clock, logger });
   afterAll(async () => {

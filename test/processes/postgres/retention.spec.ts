@@ -1,3 +1,4 @@
+/** @needs postgres */
 import 'reflect-metadata';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,14 +8,13 @@ import { HistoryRetention } from '../../../apps/dashboard/src/history/history-re
 import { systemClock } from '#machinery';
 import { type Database, LocalServer, openDatabase } from '#postgres';
 import { silentLogger } from '#telemetry';
-import { describeWith } from '../../tools/requirements';
 
 const now = Date.UTC(2026, 0, 20, 12, 5);
 const hour = 3_600_000;
 const day = 24 * hour;
 const logger = silentLogger();
 
-describeWith(['postgres'], "the dashboard's history", () => {
+describe("the dashboard's history", () => {
   const directory = mkdtempSync(join(tmpdir(), 'retention-'));
   const server = new LocalServer({ directory, clock: systemClock, logger });
   let database: Database;

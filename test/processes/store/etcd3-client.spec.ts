@@ -1,6 +1,6 @@
+/** @needs etcd */
 import { once } from 'node:events';
 import { type Etcd3, type IKeyValue, Range } from 'etcd3';
-import { describeWith } from '../../tools/requirements';
 import { expectSame, eventuallyWithinMinute, type Pair, startPair } from './etcdctl';
 import { outcomesOf, plain, outcomeOf, withEtcd3 } from './etcd3';
 import { TcpProxy } from './tcp-proxy';
@@ -259,7 +259,7 @@ const namespaces: Scenario = async (client) => {
   return [outcomes, received.filter((key) => !key.startsWith('l'))];
 };
 
-describeWith(['etcd'], 'the etcd3 client', () => {
+describe('the etcd3 client', () => {
   let pair: Pair;
   beforeAll(async () => {
     pair = await startPair();

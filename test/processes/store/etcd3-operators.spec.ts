@@ -1,5 +1,5 @@
+/** @needs etcd */
 import { type Etcd3, Range } from 'etcd3';
-import { describeWith } from '../../tools/requirements';
 import { expectSame, type Pair, startPair } from './etcdctl';
 import { outcomesOf, outcomeOf, withEtcd3 } from './etcd3';
 
@@ -102,7 +102,7 @@ async function users(client: Etcd3, host: string): Promise<unknown> {
   });
 }
 
-describeWith(['etcd'], 'administration with the etcd3 client', () => {
+describe('administration with the etcd3 client', () => {
   let pair: Pair;
   beforeAll(async () => {
     pair = await startPair({ isMember: true });

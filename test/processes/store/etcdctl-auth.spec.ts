@@ -1,4 +1,4 @@
-import { describeWith } from '../../tools/requirements';
+/** @needs etcd */
 import { expectSame, type Pair, startPair, type Step, transcript } from './etcdctl';
 
 const step = (line: string, input?: string): Step => ({ args: line.split(' '), input });
@@ -97,7 +97,7 @@ const steps: readonly Step[] = [
   step('get shared/1'),
 ];
 
-describeWith(['etcd'], 'etcdctl with users and roles', () => {
+describe('etcdctl with users and roles', () => {
   let pair: Pair;
   beforeAll(async () => {
     pair = await startPair();

@@ -1,4 +1,4 @@
-import { describeWith } from '../../tools/requirements';
+/** @needs etcd */
 import { etcdctl, expectSame, eventuallyWithinMinute, normalise, type Pair, startEtcdctl, startPair } from './etcdctl';
 
 /** The first client holds the lock, the second waits for it, and the third runs a command while holding it. */
@@ -32,7 +32,7 @@ async function electTranscript(endpoint: string): Promise<string[]> {
   return [first, second, listener].map((each) => normalise(each.output(), endpoint));
 }
 
-describeWith(['etcd'], 'etcdctl lock and elect', () => {
+describe('etcdctl lock and elect', () => {
   let pair: Pair;
   beforeAll(async () => {
     pair = await startPair();

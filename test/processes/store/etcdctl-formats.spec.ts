@@ -1,7 +1,7 @@
+/** @needs etcd */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { etcdserverpb } from '#protocols/etcd';
-import { describeWith } from '../../tools/requirements';
 import {
   etcdctl,
   expectSame,
@@ -121,7 +121,7 @@ async function bytes(endpoint: string): Promise<unknown> {
   return responses.map(({ header, ...rest }) => [header?.revision, rest]);
 }
 
-describeWith(['etcd'], 'etcdctl with all flags and output formats', () => {
+describe('etcdctl with all flags and output formats', () => {
   let pair: Pair;
   beforeAll(async () => {
     pair = await startPair({ isMember: true });

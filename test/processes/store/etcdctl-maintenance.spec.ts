@@ -1,8 +1,8 @@
+/** @needs etcd */
 import crypto from 'node:crypto';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { describeWith } from '../../tools/requirements';
 import {
   etcdctl,
   expectSame,
@@ -17,7 +17,7 @@ import {
 
 const step = (line: string, input?: string): Step => ({ args: line.split(' '), input });
 
-describeWith(['etcd'], 'etcdctl maintenance commands', () => {
+describe('etcdctl maintenance commands', () => {
   let pair: Pair;
   let directory: string;
   beforeEach(async () => {

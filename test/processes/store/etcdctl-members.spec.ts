@@ -1,4 +1,4 @@
-import { describeWith } from '../../tools/requirements';
+/** @needs etcd */
 import {
   etcdctl,
   expectSame,
@@ -64,7 +64,7 @@ async function members(endpoint: string): Promise<string[]> {
     );
 }
 
-describeWith(['etcd'], 'etcdctl member commands', () => {
+describe('etcdctl member commands', () => {
   let pair: Pair;
   beforeAll(async () => {
     pair = await startPair({ isMember: true });

@@ -1,4 +1,4 @@
-import { describeWith } from '../../tools/requirements';
+/** @needs etcd */
 import {
   etcdctl,
   expectSame,
@@ -84,7 +84,7 @@ async function watchTranscript(endpoint: string): Promise<string> {
   return watch.output();
 }
 
-describeWith(['etcd'], 'etcdctl', () => {
+describe('etcdctl', () => {
   let pair: Pair;
   beforeAll(async () => {
     pair = await startPair();

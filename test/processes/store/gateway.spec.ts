@@ -1,5 +1,5 @@
+/** @needs etcd */
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { expectSame, type Pair, startPair } from './etcdctl';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
@@ -182,7 +182,7 @@ async function streamed(
   return text.split('\n').slice(0, count).map(normalise);
 }
 
-describeWith(['etcd'], 'the JSON gateway', () => {
+describe('the JSON gateway', () => {
   let pair: Pair;
   beforeEach(async () => {
     pair = await startPair();

@@ -1,3 +1,4 @@
+/** @needs etcd */
 import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import https from 'node:https';
@@ -11,7 +12,6 @@ import { connectOperator, type ConnectTls, type KeyValueStore } from '#store';
 import { ManagedProcess } from '../../tools/managed-process';
 import { eventually } from '../../tools/eventually';
 import { freePorts } from '../../tools/free-ports';
-import { describeWith } from '../../tools/requirements';
 import { type Certificates, clientTls, makeCertificates } from './certificates';
 import { connect } from './connect';
 import { startEtcd } from './etcd-server';
@@ -86,7 +86,7 @@ class Writer {
 }
 
 /** Runs the procedures of docs/internals/store.md. */
-describeWith(['etcd'], 'operation of a store with several members', () => {
+describe('operation of a store with several members', () => {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'nestor-operations-'));
   const file = (name: string): string => path.join(directory, name);
   const memberProcesses = new Map<string, MemberProcess>();

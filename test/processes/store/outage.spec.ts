@@ -1,4 +1,3 @@
-/** @needs little-cpu */
 import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';

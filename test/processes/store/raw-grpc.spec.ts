@@ -1,3 +1,4 @@
+/** @needs etcd */
 import { randomBytes } from 'node:crypto';
 import { type Client } from '@grpc/grpc-js';
 import {
@@ -10,7 +11,6 @@ import {
 } from '#protocols/etcd';
 import { Random } from '#testing';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { seed } from '../../tools/run-settings';
 import { expectSame, type Pair, startPair } from './etcdctl';
 import { RandomRequests } from './random-requests';
@@ -253,7 +253,7 @@ function responseOf(response: unknown): string {
   return JSON.stringify(response).replace(/"TTL":"5\d\d"/, '"TTL":"600"');
 }
 
-describeWith(['etcd'], 'gRPC responses', () => {
+describe('gRPC responses', () => {
   let pair: Pair;
   beforeEach(async () => {
     pair = await startPair();

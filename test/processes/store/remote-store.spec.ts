@@ -1,10 +1,10 @@
+/** @needs etcd */
 import { setTimeout as wait } from 'node:timers/promises';
 import { createMemoryStore } from '#store';
 import { Registry, silentLogger } from '#telemetry';
 import { FakeClock } from '#testing';
 import { createStoreServer } from '../../../apps/store';
 import { describeKeyValueStore } from '../../../libs/store/src/key-value-store.contract';
-import { describeWith } from '../../tools/requirements';
 import { type Certificates, clientTls, makeCertificates, serverTls } from './certificates';
 import { connect } from './connect';
 import { startEtcd } from './etcd-server';
@@ -35,7 +35,7 @@ describeKeyValueStore(
   { isRemote: true },
 );
 
-describeWith(['etcd'], 'a real etcd', () => {
+describe('a real etcd', () => {
   describeKeyValueStore(
     'etcd',
     async () => {

@@ -1,9 +1,8 @@
-/** @needs all-cpu */
+/** @needs root nats postgres alone */
 import { availableParallelism } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type ClusterStatus } from '../../../apps/server';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { ServersLab, START_MS } from '../servers-lab';
 import { addressHolders, Application, runScript } from './application';
 import { type FaultName, faults } from './faults';
@@ -18,7 +17,7 @@ const secondsSince = (start: number, end = performance.now()): string => `${((en
 
 jest.setTimeout((minutes + 10) * 60_000);
 
-describeWith(['nats', 'root', 'nft', 'ip', 'postgres'], 'an application on three servers', () => {
+describe('an application on three servers', () => {
   let lab: ServersLab;
   let application: Application;
   let holder = '';

@@ -1,8 +1,7 @@
-/** @needs much-cpu */
+/** @needs root nats */
 import { setTimeout as wait } from 'node:timers/promises';
 import { Random } from '#testing';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { seed } from '../../tools/run-settings';
 import { ServersLab } from '../servers-lab';
 import { expectAgreeingCaches, expectWholeBus } from './consistency';
@@ -13,7 +12,7 @@ const minutes = Number(process.env['SERVER_CHAOS_MINUTES'] ?? 45);
 const say = (line: string): void =>
   void process.stderr.write(`servers (seed ${seed}, ${process.uptime().toFixed(0)} s): ${line}\n`);
 
-describeWith(['nats', 'root', 'nft', 'ip'], 'three servers and a worker under load', () => {
+describe('three servers and a worker under load', () => {
   let lab: ServersLab;
   let cluster: LoadedCluster;
   beforeAll(async () => {

@@ -1,6 +1,5 @@
-/** @needs all-cpu */
+/** @needs root nats alone */
 import { resources } from '#api';
-import { describeWith } from '../../tools/requirements';
 import { ServersLab } from '../servers-lab';
 import { INIT_FLAGS, LoadedCluster, SERVERS } from './loaded-cluster';
 
@@ -14,7 +13,7 @@ function report(what: string, value: number, goal: number, unit = ''): void {
 
 jest.setTimeout(15 * 60_000);
 
-describeWith(['nats', 'root', 'nft', 'ip'], 'the figures of three servers', () => {
+describe('the figures of three servers', () => {
   let lab: ServersLab;
   let cluster: LoadedCluster;
 

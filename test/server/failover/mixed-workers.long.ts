@@ -1,6 +1,6 @@
+/** @needs root nats */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { OldInstallation } from '../old-installation';
 import { ServersLab, START_MS } from '../servers-lab';
 
@@ -10,7 +10,7 @@ const WORKERS = ['host2', 'host3'];
 
 jest.setTimeout(10 * 60_000);
 
-describeWith(['nats', 'root', 'nft', 'ip'], 'a worker of 0.2.0 beside a worker of this version', () => {
+describe('a worker of 0.2.0 beside a worker of this version', () => {
   let lab: ServersLab;
   const kubectl = (command: string): Promise<string> => lab.sh('host1', `kubectl ${command}`);
   const untilNodes = (status: string) =>

@@ -1,6 +1,5 @@
-/** @needs all-cpu */
+/** @needs root nats alone */
 import { version } from '#cluster';
-import { describeWith } from '../../tools/requirements';
 import { OldInstallation, serverVersions } from '../old-installation';
 import { ServersLab } from '../servers-lab';
 import { INIT_FLAGS, LoadedCluster, SERVERS } from './loaded-cluster';
@@ -10,7 +9,7 @@ const OLD_COMMIT = '41d1f868';
 
 jest.setTimeout(20 * 60_000);
 
-describeWith(['nats', 'root', 'nft', 'ip'], 'three servers and a worker of 0.1.0 under load', () => {
+describe('three servers and a worker of 0.1.0 under load', () => {
   let lab: ServersLab;
   let cluster: LoadedCluster;
   let installation: OldInstallation;

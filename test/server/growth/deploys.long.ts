@@ -1,10 +1,9 @@
-/** @needs all-cpu */
+/** @needs root nats busybox pebble alone */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pollUntil, systemClock } from '#machinery';
 import { eventually } from '../../tools/eventually';
 import { Pebble } from '../../tools/pebble';
-import { describeWith } from '../../tools/requirements';
 import { ServersLab, START_MS } from '../servers-lab';
 import { Deployer } from './deployer';
 
@@ -49,7 +48,7 @@ const sum = (text: string, pattern: RegExp): number => {
 
 jest.setTimeout(5 * START_MS + rounds * 120_000);
 
-describeWith(['root', 'ip', 'nft', 'nats', 'busybox', 'pebble'], 'one server with a disk of 2 GiB', () => {
+describe('one server with a disk of 2 GiB', () => {
   let lab: ServersLab;
   let pebble: Pebble;
   let deployer: Deployer;

@@ -1,9 +1,8 @@
-/** @needs much-cpu */
+/** @needs root nats */
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Random } from '#testing';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { isLong, seed } from '../../tools/run-settings';
 import { ServersLab, START_MS } from '../servers-lab';
 import { type Host, initialState, type State, type Step, steps } from './model';
@@ -13,7 +12,7 @@ const ROUNDS = isLong ? 5 : 1;
 const hosts = ['host1', 'host2'] as const;
 const say = (line: string): void => void process.stderr.write(`${process.uptime().toFixed(0)} s: ${line}\n`);
 
-describeWith(['nats', 'root', 'nft', 'ip'], 'a random sequence of lifecycle commands, repeated and killed', () => {
+describe('a random sequence of lifecycle commands, repeated and killed', () => {
   const random = new Random(seed);
   /** The number of points at which a command can be killed, once it has run. */
   const killPoints = new Map<Step, number>();

@@ -1,11 +1,10 @@
-/** @needs much-cpu */
+/** @needs root nats etcd */
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { ServersLab, START_MS } from '../servers-lab';
 
 jest.setTimeout(3 * START_MS);
 
-describeWith(['nats', 'root', 'ip', 'etcd'], 'one server', () => {
+describe('one server', () => {
   let lab: ServersLab;
   const sh = (command: string): Promise<string> => lab.sh('host1', command);
   const status = (): Promise<string> => sh('nestor status 2>&1 || true');

@@ -1,9 +1,8 @@
-/** @needs much-cpu */
+/** @needs root nats postgres prometheus */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { version } from '#cluster';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { signInFromLaptop } from '../laptop';
 import { ServersLab, START_MS } from '../servers-lab';
 import { Receivers, URL_SECRET } from './receivers';
@@ -13,7 +12,7 @@ jest.setTimeout(2 * START_MS);
 const publicSettings = `ingress=true components.gateway.SERVICE_ACCOUNT_ALGORITHM=RS256 \
   components.ingress.INGRESS_ACCESS_LOG=true components.ingress.INGRESS_USE_PROXY_PROTOCOL=true components.ingress.INGRESS_TRUSTED_PROXIES=10.0.0.12`;
 
-describeWith(['nats', 'root', 'ip', 'prometheus', 'postgres'], 'alerts, settings and a worker of one server', () => {
+describe('alerts, settings and a worker of one server', () => {
   let lab: ServersLab;
   let receivers: Receivers;
   const sh = (command: string): Promise<string> => lab.sh('host1', command);

@@ -1,7 +1,6 @@
-/** @needs much-cpu */
+/** @needs root nats */
 import { readFileSync } from 'node:fs';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { ServersLab, START_MS } from '../servers-lab';
 import { Receivers } from './receivers';
 
@@ -9,7 +8,7 @@ const servers = ['host1', 'host2', 'host3'];
 
 jest.setTimeout(3 * START_MS);
 
-describeWith(['nats', 'root', 'ip'], 'three servers', () => {
+describe('three servers', () => {
   let lab: ServersLab;
   let receivers: Receivers;
   const sh = (command: string): Promise<string> => lab.sh('host1', command);

@@ -1,5 +1,4 @@
-/** @needs much-cpu */
-import { describeWith } from '../../tools/requirements';
+/** @needs root nats iperf3 wireguard */
 import { runScript } from '../failover/application';
 import { ServersLab, START_MS } from '../servers-lab';
 
@@ -8,7 +7,7 @@ const median = (values: readonly number[]): number => values.toSorted((a, b) => 
 
 jest.setTimeout(3 * START_MS);
 
-describeWith(['nats', 'root', 'nft', 'ip', 'wireguard', 'iperf3'], 'the throughput of WireGuard', () => {
+describe('the throughput of WireGuard', () => {
   let lab: ServersLab;
   afterAll(() => lab?.destroy());
 

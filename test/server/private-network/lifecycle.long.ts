@@ -1,11 +1,10 @@
-/** @needs much-cpu */
+/** @needs root nats wireguard */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Pod } from '#api';
 import { wireGuard } from '#network';
 import { captureSwitch } from '../../engine/network/capture';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { type HostCommand, ServersLab, START_MS } from '../servers-lab';
 
 const secrets = ['confidential-text', 'confidential-name'];
@@ -15,7 +14,7 @@ const SETTLE_MS = 90_000;
 jest.setTimeout(2 * START_MS);
 
 // The tests share one cluster, and run in order.
-describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'two servers and a worker with WireGuard', () => {
+describe('two servers and a worker with WireGuard', () => {
   let lab: ServersLab;
   let worker: HostCommand | undefined;
   let token: string;

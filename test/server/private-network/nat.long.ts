@@ -1,15 +1,14 @@
-/** @needs much-cpu */
+/** @needs root nats wireguard */
 import { type Pod } from '#api';
 import { wireGuard } from '#network';
 import { captureSwitch } from '../../engine/network/capture';
-import { describeWith } from '../../tools/requirements';
 import { type ServersLab, START_MS } from '../servers-lab';
 import { createNatLab, deploy, expectTraffic, joinWorker, settle } from './nat-lab';
 
 jest.setTimeout(2 * START_MS);
 
 // The tests of each group share one cluster, and run in order.
-describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'three servers, of which two have a public address', () => {
+describe('three servers, of which two have a public address', () => {
   let lab: ServersLab;
   let pods: Pod[];
 
@@ -47,7 +46,7 @@ describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'three servers, of whic
   });
 });
 
-describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'a server whose public address is a /32', () => {
+describe('a server whose public address is a /32', () => {
   let lab: ServersLab;
   const reachAgent = () => settle(lab, () => lab.sh('host1', 'kubectl get --raw /api/v1/nodes/host4/proxy/healthz'));
 
@@ -104,7 +103,7 @@ describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'a server whose public 
   });
 });
 
-describeWith(['nats', 'root', 'nft', 'ip', 'wireguard'], 'a server with a private and a public interface', () => {
+describe('a server with a private and a public interface', () => {
   let lab: ServersLab;
   afterAll(() => lab?.destroy());
 

@@ -1,14 +1,13 @@
-/** @needs much-cpu */
+/** @needs root nats pebble wireguard */
 import { type Pod } from '#api';
 import { Pebble } from '../../tools/pebble';
-import { describeWith } from '../../tools/requirements';
 import { type ServersLab, START_MS } from '../servers-lab';
 import { createNatLab, deploy, expectTraffic, joinWorker, settle } from './nat-lab';
 
 jest.setTimeout(START_MS);
 
 // The tests share one cluster, and run in order.
-describeWith(['nats', 'root', 'nft', 'ip', 'pebble', 'wireguard'], 'a server behind 1:1 NAT, and two homes', () => {
+describe('a server behind 1:1 NAT, and two homes', () => {
   let lab: ServersLab;
   let pebble: Pebble;
   let pods: Pod[];

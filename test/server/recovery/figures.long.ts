@@ -1,13 +1,12 @@
-/** @needs much-cpu */
+/** @needs root nats */
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { ServersLab, START_MS } from '../servers-lab';
 
 // `npm run bench servers` runs this suite. It prints times without judging them, since they depend on the machine.
 
 jest.setTimeout(4 * START_MS);
 
-describeWith(['nats', 'root', 'nft', 'ip'], 'the figures of recover and repair', () => {
+describe('the figures of recover and repair', () => {
   let lab: ServersLab;
   afterAll(() => lab?.destroy());
 

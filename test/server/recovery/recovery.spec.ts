@@ -1,13 +1,12 @@
-/** @needs much-cpu */
+/** @needs root nats */
 import { readFileSync } from 'node:fs';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { ServersLab, START_MS } from '../servers-lab';
 
 jest.setTimeout(2 * START_MS);
 
 // Two servers are the smallest cluster that can lose its majority. runbooks.long.ts has three, with pods.
-describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server recover and repair', () => {
+describe('nestor server recover and repair', () => {
   let lab: ServersLab;
   afterAll(() => lab?.destroy());
 

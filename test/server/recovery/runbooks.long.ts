@@ -1,8 +1,7 @@
-/** @needs much-cpu */
+/** @needs root nats postgres */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { Database } from '../database';
 import { type HostCommand, ServersLab, START_MS } from '../servers-lab';
 
@@ -39,7 +38,7 @@ const expectProblem = (host: string, problem: RegExp): Promise<void> =>
 
 jest.setTimeout(3 * START_MS);
 
-describeWith(['nats', 'root', 'nft', 'ip', 'postgres'], 'the runbooks, with PostgreSQL under writes', () => {
+describe('the runbooks, with PostgreSQL under writes', () => {
   let database: Database;
   let writer: HostCommand;
   let startedAt: string;
@@ -122,7 +121,7 @@ describeWith(['nats', 'root', 'nft', 'ip', 'postgres'], 'the runbooks, with Post
   });
 });
 
-describeWith(['nats', 'root', 'nft', 'ip'], 'a recovery', () => {
+describe('a recovery', () => {
   afterEach(() => lab?.destroy());
 
   it('behind a partition makes the old majority stand down, and takes over its worker', async () => {

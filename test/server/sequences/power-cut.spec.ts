@@ -1,7 +1,7 @@
-import { describeWith } from '../../tools/requirements';
+/** @needs root btrfs */
 import { ServersLab } from '../servers-lab';
 
-describeWith(['root', 'ip', 'btrfs'], 'a power cut of a simulated machine', () => {
+describe('a power cut of a simulated machine', () => {
   let lab: ServersLab;
   afterAll(() => lab?.destroy());
 

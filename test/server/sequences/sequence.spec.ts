@@ -1,9 +1,7 @@
-/** @needs much-cpu */
+/** @needs root nats btrfs postgres */
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 import { START_MS } from '../servers-lab';
 import { type Sequence } from '../../standalone/simulation/steps';
-import { needs } from '../volumes/volume-lab';
 import { CLAIM, type Row } from './database';
 import { type Outcome, predict } from './prediction';
 import { RealCluster } from './real-cluster';
@@ -26,7 +24,7 @@ const isAboutKeptSnapshot = (problem: string): boolean => problem.includes('has 
 
 jest.setTimeout(5 * START_MS);
 
-describeWith([...needs], 'PostgreSQL after a promotion, a power cut, and the recovery of the old primary', () => {
+describe('PostgreSQL after a promotion, a power cut, and the recovery of the old primary', () => {
   let cluster: RealCluster;
   let run: RealRun;
   let prediction: Outcome;

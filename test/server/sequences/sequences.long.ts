@@ -1,10 +1,8 @@
-/** @needs all-cpu */
+/** @needs root nats btrfs postgres alone */
 import { availableParallelism } from 'node:os';
 import { Semaphore } from '#machinery';
-import { describeWith } from '../../tools/requirements';
 import { seed, shareOf } from '../../tools/run-settings';
 import { describeSequence, drawSequence, type Sequence } from '../../standalone/simulation/steps';
-import { needs } from '../volumes/volume-lab';
 import { isFeasible, type Outcome, predict, refusable, withShortPauses } from './prediction';
 import { RealCluster } from './real-cluster';
 import { RealRun } from './real-run';
@@ -48,7 +46,7 @@ async function chooseCases(): Promise<Case[]> {
 
 jest.setTimeout(30 * 60_000);
 
-describeWith([...needs], 'sequences of the simulation on real servers', () => {
+describe('sequences of the simulation on real servers', () => {
   /** A sequence waits much of its time, but the start of a cluster keeps two processors busy. */
   const clusters = new Semaphore(availableParallelism() + 1);
   const starts = new Semaphore(1);

@@ -1,8 +1,7 @@
-/** @needs all-cpu */
+/** @needs root nats busybox chromium postgres alone */
 import { writeFileSync } from 'node:fs';
 import { type Browser } from 'playwright-core';
 import { launchBrowser } from '../../tools/browser';
-import { describeWith } from '../../tools/requirements';
 import { Tunnels } from '../failover/tunnels';
 import { ServersLab, START_MS } from '../servers-lab';
 import { BrowserUser } from '../volumes/browser-user';
@@ -37,7 +36,7 @@ const MAX_TABLE_MS = 2_500;
 const MAX_OVERVIEW_RATIO = 5.5;
 const MAX_PAGE_RATIO = 3.2;
 
-describeWith(['nats', 'root', 'nft', 'ip', 'postgres', 'chromium', 'busybox'], 'a server with 100 projects', () => {
+describe('a server with 100 projects', () => {
   let servers: ServersLab;
   let browser: Browser;
   let tunnels: Tunnels;

@@ -1,8 +1,7 @@
-/** @needs much-cpu */
+/** @needs root nats busybox pebble postgres */
 import { Random } from '#testing';
 import { eventually } from '../../tools/eventually';
 import { Pebble } from '../../tools/pebble';
-import { describeWith } from '../../tools/requirements';
 import { isLong, seed } from '../../tools/run-settings';
 import { signInFromLaptop } from '../laptop';
 import { ServersLab, START_MS } from '../servers-lab';
@@ -36,7 +35,7 @@ const dashboard = 'admin.blog.example.com';
 
 jest.setTimeout((isLong ? 6 : 2) * START_MS);
 
-describeWith(['nats', 'root', 'nft', 'ip', 'busybox', 'pebble', 'postgres'], 'two teams on one server', () => {
+describe('two teams on one server', () => {
   let lab: ServersLab;
   let pebble: Pebble;
   const asMember = (team: string, script: string): string =>

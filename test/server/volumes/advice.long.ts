@@ -1,11 +1,10 @@
-/** @needs much-cpu */
-import { describeWith } from '../../tools/requirements';
+/** @needs root nats btrfs postgres */
 import { START_MS } from '../servers-lab';
-import { DISK, needs, VolumeLab } from './volume-lab';
+import { DISK, VolumeLab } from './volume-lab';
 
 jest.setTimeout(4 * START_MS);
 
-describeWith([...needs], 'the commands that Nestor advises', () => {
+describe('the commands that Nestor advises', () => {
   let lab: VolumeLab;
 
   beforeEach(async () => {

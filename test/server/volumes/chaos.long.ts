@@ -1,9 +1,8 @@
-/** @needs much-cpu */
+/** @needs root nats btrfs postgres */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describeWith } from '../../tools/requirements';
 import { shareOf } from '../../tools/run-settings';
 import { START_MS } from '../servers-lab';
-import { connection, DISK, needs, VolumeLab } from './volume-lab';
+import { connection, DISK, VolumeLab } from './volume-lab';
 
 const MINUTES = shareOf(Number(process.env['VOLUME_CHAOS_MINUTES'] ?? 60));
 /** pgbench adds each amount to all three tables in one transaction. */
@@ -12,7 +11,7 @@ const IS_CONSISTENT = `select (select sum(abalance) from pgbench_accounts) = all
 
 jest.setTimeout(MINUTES * 60_000 + 4 * START_MS);
 
-describeWith([...needs], 'PostgreSQL on two replicated claims, under faults', () => {
+describe('PostgreSQL on two replicated claims, under faults', () => {
   let lab: VolumeLab;
   afterAll(() => lab?.servers.destroy());
 

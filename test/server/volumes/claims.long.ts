@@ -1,11 +1,10 @@
-/** @needs much-cpu */
-import { describeWith } from '../../tools/requirements';
+/** @needs root nats btrfs postgres */
 import { START_MS } from '../servers-lab';
-import { DISK, needs, VolumeLab } from './volume-lab';
+import { DISK, VolumeLab } from './volume-lab';
 
 jest.setTimeout(4 * START_MS);
 
-describeWith([...needs], 'data without its claim', () => {
+describe('data without its claim', () => {
   let lab: VolumeLab;
   const status = (): Promise<string> => lab.sh('nestor status 2>&1 || true');
   const noteOf = (pod: string): Promise<string> => lab.until(() => lab.inPod(pod, 'cat /data/note'));

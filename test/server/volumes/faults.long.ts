@@ -1,11 +1,10 @@
-/** @needs much-cpu */
-import { describeWith } from '../../tools/requirements';
+/** @needs root nats btrfs postgres */
 import { START_MS } from '../servers-lab';
-import { needs, VolumeLab } from './volume-lab';
+import { VolumeLab } from './volume-lab';
 
 jest.setTimeout(3 * START_MS);
 
-describeWith([...needs], 'replicated volumes with damaged and full disks', () => {
+describe('replicated volumes with damaged and full disks', () => {
   let lab: VolumeLab;
   const pool = '/var/lib/nestor/pool';
 

@@ -1,7 +1,6 @@
-/** @needs all-cpu */
-import { describeWith } from '../../tools/requirements';
+/** @needs root nats btrfs postgres alone */
 import { START_MS } from '../servers-lab';
-import { connection, DISK, needs, VolumeLab } from './volume-lab';
+import { connection, DISK, VolumeLab } from './volume-lab';
 
 // `npm run bench volumes` runs this suite. It prints figures without judging them, since they depend on the machine.
 
@@ -15,7 +14,7 @@ function print(what: string, value: number, unit: string, goal: number): void {
 
 jest.setTimeout(8 * START_MS);
 
-describeWith([...needs], 'the figures of replicated volumes', () => {
+describe('the figures of replicated volumes', () => {
   let lab: VolumeLab;
   afterAll(() => lab?.servers.destroy());
 

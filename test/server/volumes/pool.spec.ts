@@ -1,3 +1,4 @@
+/** @needs root btrfs */
 import { exec, execSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
@@ -33,7 +34,6 @@ import { PrimaryController, type SendRequest } from '../../../apps/server/src/vo
 import { StandbyService } from '../../../apps/server/src/volumes/standby.service';
 import { VolumeEventCounter } from '../../../apps/server/src/volumes/event-counter';
 import { eventually } from '../../tools/eventually';
-import { describeWith } from '../../tools/requirements';
 
 jest.mock('../../../apps/server/src/machine/supervisor-client');
 jest.mock('node:fs/promises', () => {
@@ -41,7 +41,7 @@ jest.mock('node:fs/promises', () => {
   return { ...actual, statfs: jest.fn(actual.statfs) };
 });
 
-describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
+describe('a pool on a disk of its own', () => {
   const { signal } = new AbortController();
   const specs = new Map<string, VolumeSpec>();
   let [folder, directory, time] = ['', { root: '' }, 0];

@@ -1,11 +1,10 @@
-/** @needs much-cpu */
+/** @needs root nats btrfs pebble postgres */
 import { basename, join } from 'node:path';
 import { version } from '#cluster';
 import { Pebble } from '../../tools/pebble';
-import { describeWith } from '../../tools/requirements';
 import { OldInstallation, serverVersions } from '../old-installation';
 import { ServersLab, START_MS } from '../servers-lab';
-import { needs, VolumeLab } from './volume-lab';
+import { VolumeLab } from './volume-lab';
 
 /** A build of 0.2.0. */
 const OLD_COMMIT = 'b779fd3a';
@@ -25,7 +24,7 @@ interface Backup {
 jest.setTimeout(20 * 60_000);
 
 // The tests continue one story, because the old cluster takes minutes to build.
-describeWith([...needs, 'pebble'], 'three servers of 0.2.0 with replicated volumes', () => {
+describe('three servers of 0.2.0 with replicated volumes', () => {
   let lab: VolumeLab;
   let pebble: Pebble;
   let installation: OldInstallation;

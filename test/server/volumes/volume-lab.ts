@@ -7,8 +7,6 @@ import { type HostCommand, ServersLab, START_MS } from '../servers-lab';
 
 export { connection };
 
-export const needs = ['nats', 'root', 'nft', 'ip', 'postgres', 'btrfs'] as const;
-
 export const DISK = '/var/lib/disk';
 /** As Nestor mounts the file of a pool. */
 const mountDisk = `mount -o loop,noatime,nodiscard ${DISK}.img ${DISK}; losetup --direct-io=on $(findmnt -no SOURCE ${DISK})`;

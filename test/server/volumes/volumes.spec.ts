@@ -1,18 +1,17 @@
-/** @needs much-cpu */
+/** @needs root nats btrfs chromium postgres */
 import { type Browser } from 'playwright-core';
 import { violations } from '../../e2e/dashboard/accessibility';
 import { launchBrowser } from '../../tools/browser';
-import { describeWith } from '../../tools/requirements';
 import { Tunnels } from '../failover/tunnels';
 import { START_MS } from '../servers-lab';
 import { BrowserUser } from './browser-user';
 import { describeLaptopCommands } from './laptop-commands';
 import { describeSpreading } from './spreading';
-import { DISK, needs, VolumeLab } from './volume-lab';
+import { DISK, VolumeLab } from './volume-lab';
 
 jest.setTimeout(2 * START_MS);
 
-describeWith([...needs], 'replicated volumes on three servers', () => {
+describe('replicated volumes on three servers', () => {
   let lab: VolumeLab;
 
   beforeAll(async () => {
@@ -155,7 +154,7 @@ describeWith([...needs], 'replicated volumes on three servers', () => {
     expect(await lab.sh(`${discard} --yes`)).toContain('is deleted');
   });
 
-  describeWith(['chromium'], 'in the dashboard', () => {
+  describe('in the dashboard', () => {
     const api = '/kubernetes/apis/servers.nestor.dev/v1alpha1';
     const volumePage = '/volumes?claim=default/orders';
     const usage = '/api/history/metrics?kind=PersistentVolumeClaim&namespace=default&since=1h';

@@ -1,4 +1,4 @@
-/** @needs only-node much-cpu */
+/** @needs only-node */
 import { execFileSync } from 'node:child_process';
 import { mistakes } from './mistakes';
 import { runSimulation } from './run-command';

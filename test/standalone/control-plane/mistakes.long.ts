@@ -1,4 +1,3 @@
-/** @needs much-cpu */
 import { mistakes } from './mistakes';
 import { readCounts, runSimulation } from './run-command';
 

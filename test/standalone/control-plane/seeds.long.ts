@@ -1,4 +1,3 @@
-/** @needs much-cpu */
 import { seed, shareOf } from '../../tools/run-settings';
 import { readCounts, runSimulation } from './run-command';
 

@@ -1,19 +1,35 @@
-/** @needs little-cpu */
-import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+/** @needs root */
+import { execFile, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { CostTable } from '../../../tools/test-runner/costs';
+import { readReport } from '../../../tools/test-runner/results';
+import { SLOTS } from '../../../tools/test-runner/schedule';
+import { eventually } from '../../tools/eventually';
 
 const root = join(__dirname, '../../..');
 let project: string;
 
 beforeEach(() => {
   project = mkdtempSync(join(tmpdir(), 'nestor-runner-'));
-  for (const path of ['scripts', 'tools/jest', '.swcrc', 'jest.config.cjs', 'test/tools/patience.ts'])
-    cpSync(join(root, path), join(project, path), { recursive: true });
+  for (const path of ['scripts', 'tools/jest', 'tools/test-runner', '.swcrc', 'jest.config.cjs', 'test/tools'])
+    cpSync(join(root, path), join(project, path), { recursive: true, filter: (file) => !file.endsWith('.spec.ts') });
   symlinkSync(join(root, 'node_modules'), join(project, 'node_modules'));
 });
 afterEach(() => rmSync(project, { recursive: true }));
+
+function writeFiles(files: Record<string, string>): void {
+  for (const [path, text] of Object.entries({ 'package.json': '{}', ...files })) {
+    mkdirSync(dirname(join(project, path)), { recursive: true });
+    writeFileSync(join(project, path), text);
+  }
+}
+
+/** A table of costs. The rows have spaces instead of tabs. */
+const costs = (...rows: string[]): string => ['header', ...rows].join('\n').replaceAll(' ', '\t');
 
 /** Runs scripts/test.mjs in a project with these files. */
 function runTests(
@@ -21,10 +37,7 @@ function runTests(
   args: string[] = [],
   env = {},
 ): { status: number | null; stdout: string; stderr: string } {
-  for (const [path, text] of Object.entries({ 'package.json': '{}', ...files })) {
-    mkdirSync(dirname(join(project, path)), { recursive: true });
-    writeFileSync(join(project, path), text);
-  }
+  writeFiles(files);
   const options = { cwd: project, encoding: 'utf8', env: { ...process.env, ...env } } as const;
   return spawnSync(process.execPath, ['scripts/test.mjs', ...args], options);
 }
@@ -44,7 +57,7 @@ it('counts the results of the fresh clone instead of repeating them, and fails w
     };
     return runTests(files, ['--all']).stdout.trimEnd().split('\n').at(-1);
   };
-  const writesReport = `require('node:fs').writeFileSync(process.env.NESTOR_TEST_CLONE_REPORT, '${report}')`;
+  const writesReport = `require('node:fs').writeFileSync(process.env.NESTOR_TEST_RESULTS + '/report-of-clone.json', '${report}')`;
   expect([writesReport, ''].map(lastLine)).toEqual(['tests: 8 passed, 0 failed', 'tests: 1 passed, 1 failed']);
 });
 
@@ -114,17 +127,23 @@ it('fails unit suites that cannot load, time out, or throw outside of a test', (
     'libs/b.spec.ts': `it('hangs', () => new Promise(() => {}), 10);`,
     'libs/c.spec.ts': `it('throws', () => new Promise((done) => { setImmediate(() => { throw new Error('late'); }); setImmediate(done); }));`,
     'libs/d.spec.ts': `it('passes', () => {});`,
+    'libs/e.spec.ts': `it('rejects', () => new Promise((done) => { Promise.reject(new Error('unhandled')); setImmediate(done); }));`,
   });
-  expect(stdout).toContain('tests: 1 passed, 3 failed');
+  expect(stdout).toContain('tests: 1 passed, 4 failed');
 });
 
 describe('@needs', () => {
   const files = {
     'test/default.spec.ts': '',
-    'test/engine.spec.ts': '/**\n * Builds an image.\n * @needs docker\n * @needs much-cpu\n */ isLong;',
+    'test/engine.spec.ts': '/**\n * Builds an image.\n * @needs docker\n * @needs alone\n */ isLong;',
     'test/install.spec.ts': '/** @needs network */',
     'test/pods.spec.ts': '/** @needs any-runtime */',
-    'test/quick.spec.ts': '/** @needs only-node little-cpu */',
+    'test/quick.spec.ts': '/** @needs only-node */',
+    'test/costs.tsv': costs(
+      'gate 9 90 test/quick.spec.ts',
+      'gate 5 10 test/default.spec.ts',
+      'gate 50 100 test/pods.spec.ts',
+    ),
   };
   const listJobs = (...args: string[]): string[] =>
     runTests(files, ['--list', ...args])
@@ -135,19 +154,19 @@ describe('@needs', () => {
     expect(listJobs()).toEqual(['test/quick.spec.ts: slots=0.5']);
   });
 
-  it('gives each suite the slots, the Docker and the network that it declares', () => {
+  it('gives each suite what it declares, and the slots and the place that its cost demands', () => {
     expect(listJobs('--all', 'spec')).toEqual([
-      'test/engine.spec.ts: slots=2 docker',
-      'test/default.spec.ts: slots=1',
-      'test/install.spec.ts: slots=1 network',
+      `test/engine.spec.ts: slots=${SLOTS} docker`,
+      'test/install.spec.ts: slots=2 network',
       'test/pods.spec.ts: slots=1',
       'test/quick.spec.ts: slots=0.5',
+      'test/default.spec.ts: slots=1',
     ]);
   });
 
   it('repeats a suite for any runtime on Docker in the long run', () => {
     expect(listJobs('--long', '--part', 'docker')).toEqual([
-      'test/engine.spec.ts: slots=2 docker',
+      `test/engine.spec.ts: slots=${SLOTS} docker`,
       'test/pods.spec.ts on Docker: slots=1 docker',
     ]);
   });
@@ -162,5 +181,97 @@ describe('@needs', () => {
       status: 1,
       stderr: expect.stringContaining('test/a.spec.ts: unknown word "dokcer" after @needs'),
     });
+  });
+
+  it('skips a suite and its hooks if a program is missing, but not in CI', () => {
+    const suite = {
+      'test/a.spec.ts': `/** @needs pepr */\nbeforeAll(() => { throw new Error('no Pepr'); }); describe('a', () => it.each([1, 2])('runs', () => {}));`,
+    };
+    const { stdout } = runTests(suite, ['--all', 'spec'], { CI: '' });
+    expect(stdout).toMatch(/^SKIPPED: test.a\.spec\.ts: needs pepr$/m);
+    expect(stdout).toContain('2 skipped');
+    expect(runTests(suite, ['--all', 'spec'], { CI: 'true' }).stdout).toContain('tests: 0 passed, 2 failed');
+  });
+});
+
+it('runs only the long tests of a suite whose other tests are the same as in the gate', () => {
+  const suite = `import { onlyInLongRun } from './tools/run-settings';
+    it('belongs to the gate', () => { throw new Error('repeated'); }); onlyInLongRun(() => it('is long', () => {}));`;
+  const { stdout } = runTests({ 'test/a.spec.ts': suite }, ['--long', '--part', 'e2e'], { CI: 'true' });
+  expect(stdout).toContain('tests: 1 passed, 0 failed');
+});
+
+it('counts the processor time of a daemon that a suite starts, records it, and ends the daemon', () => {
+  const daemon = `while (process.cpuUsage().user < 6e6); fs.writeFileSync('daemon', String(process.pid)); setInterval(() => {}, 1000);`;
+  const files = {
+    'test/cheap.spec.ts': `it('passes', () => {});`,
+    'test/dear.spec.ts': `it('starts a daemon', async () => {
+      require('node:child_process').execFileSync('setsid', ['--fork', process.execPath, '-e', ${JSON.stringify(daemon)}], { stdio: 'ignore' });
+      while (!require('node:fs').existsSync('daemon')) await new Promise((resolve) => setTimeout(resolve, 100));
+    });`,
+    'test/costs.tsv': costs('gate 1 1 test/dear.spec.ts', 'long 7 8 test/dear.spec.ts'),
+  };
+  const { stdout } = runTests(files, ['--all', '--record-costs', 'spec']);
+  expect(stdout).toMatch(/CPU time duration\n +\d+ s +\d+ s {2}test\/dear\.spec\.ts\n/);
+  const table = CostTable.read(join(project, 'test/costs.tsv'));
+  expect(table.find('gate', 'test/dear.spec.ts')?.cpuSeconds).toBeGreaterThan(6);
+  expect(table.find('long', 'test/dear.spec.ts')).toMatchObject({ cpuSeconds: 7, seconds: 8 });
+  const commandLine = `/proc/${readFileSync(join(project, 'daemon'), 'utf8')}/cmdline`;
+  // A process that nobody has reaped yet has an empty command line.
+  expect(existsSync(commandLine) ? readFileSync(commandLine, 'utf8') : '').toBe('');
+});
+
+describe('two runs in one checkout', () => {
+  const run = (script: string, ...args: string[]) =>
+    promisify(execFile)(process.execPath, [script, ...args], { cwd: project, env: { ...process.env, CI: 'true' } });
+  const waitsForFile = (name: string): string =>
+    `while (!require('node:fs').existsSync('${name}')) await new Promise((resolve) => setTimeout(resolve, 50));`;
+
+  it('keep their own results, and take turns with Docker', async () => {
+    const suite = (name: string): string => `/** @needs docker */
+      it('has Docker to itself', async () => {
+        require('node:fs').writeFileSync('${name}-started', '');
+        require('node:fs').writeFileSync('in-use', '', { flag: 'wx' });
+        ${waitsForFile('go')}
+        require('node:fs').rmSync('in-use');
+      });`;
+    writeFiles({
+      'test/first.spec.ts': suite('first'),
+      'test/second.spec.ts': suite('second'),
+      // Starts after the second run has found Docker in use, since jobs on Docker are first in the order.
+      'test/second-signal.spec.ts': `it('signals', () => require('node:fs').writeFileSync('go', ''));`,
+    });
+    const first = run('scripts/test.mjs', '--all', 'first');
+    await eventually(() => expect(existsSync(join(project, 'first-started'))).toBe(true), 60_000);
+    const outputs = await Promise.all([first, run('scripts/test.mjs', '--all', 'second')]);
+
+    const reports = outputs.map(({ stdout }) => readReport(join(project, /test-results\S+\.json/.exec(stdout)![0])));
+    expect(reports.map((suites) => suites.map(({ path }) => path).sort())).toEqual([
+      ['test/first.spec.ts'],
+      ['test/second-signal.spec.ts', 'test/second.spec.ts'],
+    ]);
+  });
+
+  it('a build waits for the tests that use the old one, and for another build', async () => {
+    writeFiles({
+      'libs/a.spec.ts': `it('waits', async () => { require('node:fs').writeFileSync('started', ''); ${waitsForFile('go')} require('node:fs').writeFileSync('ended', ''); });`,
+      'build.mjs': `import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+        import { setTimeout } from 'node:timers/promises';
+        import { lockCheckout, waitForTestRuns } from './scripts/turns.mjs';
+        await waitForTestRuns(() => true);
+        await lockCheckout();
+        readFileSync('ended');
+        writeFileSync('building', '', { flag: 'wx' });
+        await setTimeout(1000);
+        rmSync('building');`,
+    });
+    const tests = run('scripts/test.mjs');
+    await eventually(() => expect(existsSync(join(project, 'started'))).toBe(true), 60_000);
+    const builds = [run('build.mjs'), run('build.mjs')];
+    await Promise.all(builds.map(({ child }) => once(child.stderr!, 'data')));
+    writeFileSync(join(project, 'go'), '');
+    await tests;
+    for (const { stderr } of await Promise.all(builds)) expect(stderr).toContain('waiting for the tests of process');
+    expect(existsSync(join(project, '.prepare.lock'))).toBe(false);
   });
 });

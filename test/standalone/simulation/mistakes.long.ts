@@ -1,4 +1,3 @@
-/** @needs much-cpu */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { compileFunction } from 'node:vm';

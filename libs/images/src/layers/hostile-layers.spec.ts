@@ -1,7 +1,7 @@
 import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { describeWith } from '../../../../test/tools/requirements';
+import { describeOptional } from '../../../../test/tools/requirements';
 import fc from 'fast-check';
 import { directory, type Entry, file, hardlink, symlink, tar } from '../tar/tar.fixture';
 import { LayerLab } from './layer.fixture';
@@ -150,7 +150,7 @@ describe('devices', () => {
     await expect(lab.unpack(tar(...entries), { devices: 'refuse' })).rejects.toThrow('is a device');
   });
 
-  describeWith(['root'], 'as root', () => {
+  describeOptional(['root'], 'as root', () => {
     test('are created with the policy "create"', async () => {
       const root = await lab.unpack(tar(...entries), { devices: 'create' });
       const stats = lstatSync(join(root, 'dev/disk'));

@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { lstatSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { describeWith } from '../../../../test/tools/requirements';
+import { describeOptional } from '../../../../test/tools/requirements';
 import { directory, file, hardlink, symlink, tar } from '../tar/tar.fixture';
 import { LayerLab } from './layer.fixture';
 import { isWhiteout } from './lower-layers';
@@ -13,7 +13,7 @@ afterAll(() => lab.remove());
 /** Setting owners and creating whiteouts need root. */
 const asRoot = (name: string, body: () => Promise<void>): void =>
   // oxlint-disable-next-line jest/expect-expect -- `body` asserts
-  describeWith(['root'], name, () => test('as root', body));
+  describeOptional(['root'], name, () => test('as root', body));
 
 /** Describes a path in a layer: `absent`, `whiteout`, `directory`, or the content of a file. */
 function at(root: string, path: string): string {
@@ -72,7 +72,7 @@ test('keeps the holes of sparse files', async () => {
   expect(statSync(join(root, 'hole')).blocks * 512).toBeLessThan(100_000);
 });
 
-describeWith(['root', 'attr'], 'extended attributes', () => {
+describeOptional(['root', 'attr'], 'extended attributes', () => {
   test('are set if they are file capabilities, and ignored otherwise', async () => {
     const capability = Buffer.from('0100000200040000000000000000000000000000', 'hex');
     const pax = [

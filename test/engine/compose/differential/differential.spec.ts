@@ -1,11 +1,10 @@
-/** @needs docker */
+/** @needs root docker busybox docker-compose */
 // Gives the same steps to Docker Compose and to Nestor, as a user without root, and compares the results after each step.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { Random } from '#testing';
 import { eventually } from '../../../tools/eventually';
 import { NestorCluster } from '../../../tools/nestor';
-import { describeWith } from '../../../tools/requirements';
 import { isLong, onlyInLongRun, seed } from '../../../tools/run-settings';
 import { UnprivilegedUser } from '../../../tools/unprivileged-user';
 import { ProjectPair, removeImages } from './project-pair';
@@ -14,7 +13,7 @@ import { drawStep, type Step } from './steps';
 
 const SLOW_MS = 600_000;
 
-describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose beside Docker Compose', () => {
+describe('nestor compose beside Docker Compose', () => {
   const user = new UnprivilegedUser({ groups: ['docker'], hasAllPrograms: true });
   // The native runtime starts sooner.
   const cluster = new NestorCluster({ runtime: isLong ? 'auto' : 'native', user });

@@ -1,9 +1,8 @@
-/** @needs docker all-cpu */
+/** @needs root docker busybox docker-compose alone */
 import { availableParallelism } from 'node:os';
 import { Semaphore } from '#machinery';
 import { Random } from '#testing';
 import { NestorCluster } from '../../../tools/nestor';
-import { describeWith } from '../../../tools/requirements';
 import { seed, shareOf } from '../../../tools/run-settings';
 import { UnprivilegedUser } from '../../../tools/unprivileged-user';
 import { ProjectPair, removeImages } from './project-pair';
@@ -13,7 +12,7 @@ const SEQUENCES = shareOf(Number(process.env['NESTOR_COMPOSE_SEQUENCES'] ?? 200)
 
 jest.setTimeout(600_000);
 
-describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose beside Docker Compose', () => {
+describe('nestor compose beside Docker Compose', () => {
   const user = new UnprivilegedUser({ groups: ['docker'], hasAllPrograms: true });
   const cluster = new NestorCluster({ runtime: 'auto', user });
   /** A sequence often waits for a health check, so one alone leaves the processors idle. */

@@ -1,0 +1,72 @@
+import { existsSync, readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { AREAS } from './areas';
+import { findChangedPaths, selectConcerned } from './changes';
+import { CostTable } from './costs';
+import { root } from './job';
+import { UsageError } from './options';
+
+const suites = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
+  .map((path) => `test/${path.replaceAll('\\', '/')}`)
+  .filter((path) => /\.(spec|long)\.ts$/.test(path) && !path.includes('node_modules'));
+
+describe('the suites that concern a change', () => {
+  const candidates = [
+    'apps/ingress/src/a.spec.ts',
+    'libs/raft/src/a.spec.ts',
+    'test/e2e/ingress.spec.ts',
+    'test/processes/store/kill.spec.ts',
+    'test/server/volumes/volumes.spec.ts',
+    'tools/configuration/doc-links.spec.ts',
+  ];
+  const [ingressUnit, , ingress, , volumes, links] = candidates;
+
+  it.each([
+    ['a folder of an area', 'apps/ingress/', [ingressUnit, ingress, links]],
+    ['a file of an area', 'libs/acme/src/gone.ts', [ingressUnit, ingress, links]],
+    ['a shared library', 'libs/machinery/src/a.ts', candidates],
+    ['all apps', 'apps/', candidates],
+    ['the dependencies', 'package-lock.json', candidates],
+    ['a suite', 'test/e2e/ingress.spec.ts', [ingress]],
+    ['a helper that a suite imports through other files', 'test/engine/network/machine.ts', [volumes]],
+    ['a manifest of a test', 'test/server/volumes/a.yaml', [volumes]],
+    ["a library's README", 'libs/machinery/README.md', [links]],
+  ])('of %s', (_, path, expected) => {
+    expect(candidates.filter(selectConcerned([path]))).toEqual(expected);
+  });
+
+  it('are not found for a folder that does not exist', () => {
+    expect(() => findChangedPaths([join(root, 'apps/ingres')])).toThrow(UsageError);
+  });
+});
+
+describe('the areas', () => {
+  const areas = Object.values(AREAS);
+  const prefixes = areas.flatMap((area) => area.suites.map((suite) => `test/${suite}`));
+
+  it('name only sources and suites that exist', () => {
+    const exists = (source: string): boolean =>
+      existsSync(join(root, source)) ||
+      readdirSync(join(root, dirname(source))).some((name) => name.startsWith(source));
+    expect(areas.flatMap(({ sources }) => sources).filter((source) => !exists(source))).toEqual([]);
+    expect(prefixes.filter((prefix) => !suites.some((suite) => suite.startsWith(prefix)))).toEqual([]);
+  });
+
+  it('have every suite', () => {
+    expect(suites.filter((suite) => !prefixes.some((prefix) => suite.startsWith(prefix)))).toEqual([]);
+  });
+});
+
+describe('test/costs.tsv', () => {
+  const { rows } = CostTable.read();
+
+  it('has a row for each suite of the gate; npm run test:all -- --record-costs <suite> adds one', () => {
+    const recorded = rows.filter(({ level }) => level === 'gate').map(({ name }) => name);
+    expect(suites.filter((suite) => suite.endsWith('.spec.ts') && !recorded.includes(suite))).toEqual([]);
+  });
+
+  it('has no row for a suite that is gone', () => {
+    const paths = rows.map(({ name }) => name.split(' ')[0] ?? '').filter((path) => !path.startsWith('check:'));
+    expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([]);
+  });
+});

@@ -1,0 +1,91 @@
+import { parseArgs } from 'node:util';
+import { type Level } from './job';
+import { PARTS, selectParts } from './parts';
+
+export const HELP = `Usage: node scripts/test.mjs [options] [path pattern …]
+
+Without options, runs the unit tests and the suites that need only Node. Nothing runs twice: the first result counts.
+
+    --all            all suites of the gate
+    --long           the long tests
+    --part NAME      one part of either, or all parts whose names begin with this word
+    --changed        only the suites that concern the files and folders in the arguments; by default, what differs from main
+    --check          also the linters, each counted as a test
+    -t NAME          only the tests whose names match
+    --list           print the jobs instead of running them
+    --list-parts     print the names of the parts as JSON
+    --record-costs   write the costs of the suites that pass to test/costs.tsv
+`;
+
+export interface Options {
+  readonly level: Level;
+  /** The parts to run. Undefined for a whole level. */
+  readonly parts?: readonly string[];
+  /** Regular expressions for the paths of suites. Empty with `--changed`. */
+  readonly patterns: readonly string[];
+  /** The arguments of `--changed`. Undefined without that option. */
+  readonly changed?: readonly string[];
+  readonly testName?: string;
+  readonly runsLinters: boolean;
+  readonly onlyLists: boolean;
+  readonly listsParts: boolean;
+  readonly recordsCosts: boolean;
+  readonly wantsHelp: boolean;
+}
+
+/** A mistake on the command line. */
+export class UsageError extends Error {}
+
+/** @throws UsageError */
+export function parseOptions(args: readonly string[]): Options {
+  const { values, positionals } = splitArguments(args);
+  const level = chooseLevel(values);
+  if (values['record-costs'] && (level === 'quick' || values.testNamePattern !== undefined))
+    throw new UsageError('--record-costs needs --all or --long, and whole suites: leave out -t');
+  return {
+    level,
+    parts: values.part === undefined ? undefined : findParts(level, values.part),
+    patterns: values.changed ? [] : positionals,
+    changed: values.changed ? positionals : undefined,
+    testName: values.testNamePattern,
+    runsLinters: values.check,
+    onlyLists: values.list,
+    listsParts: values['list-parts'],
+    recordsCosts: values['record-costs'],
+    wantsHelp: values.help,
+  };
+}
+
+function splitArguments(args: readonly string[]) {
+  const flag = { type: 'boolean', default: false } as const;
+  const options = {
+    all: flag,
+    long: flag,
+    part: { type: 'string' },
+    changed: flag,
+    check: flag,
+    testNamePattern: { type: 'string', short: 't' },
+    list: flag,
+    'list-parts': flag,
+    'record-costs': flag,
+    help: flag,
+  } as const;
+  try {
+    return parseArgs({ args: [...args], options, allowPositionals: true });
+  } catch (error) {
+    throw new UsageError((error as Error).message);
+  }
+}
+
+function chooseLevel({ all, long }: { readonly all: boolean; readonly long: boolean }): Level {
+  if (long) return 'long';
+  return all ? 'gate' : 'quick';
+}
+
+function findParts(level: Level, name: string): readonly string[] {
+  const parts = selectParts(PARTS[level], name);
+  if (parts.length > 0) return parts;
+  throw new UsageError(
+    `"${name}" is no part of these tests.\nParts of --all: ${PARTS.gate.join(', ')}\nParts of --long: ${PARTS.long.join(', ')}`,
+  );
+}
