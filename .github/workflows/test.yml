@@ -8,6 +8,8 @@ permissions:
 jobs:
   gate:
     uses: ./.github/workflows/debian.yml
+    with:
+      level: all
   npm-test:
     strategy:
       fail-fast: false
