@@ -20,6 +20,7 @@ import { type ImageConfig } from './image-config';
 import { findImage, namesOf } from './image-names';
 import { type Pruned, Reclaimer } from './reclaimer';
 import { LayerStore } from './layers/layer-store';
+import { type LocalImage } from './local/docker-archive';
 import { defaultLimits, type ImageStoreOptions } from './options';
 import { Puller } from './pull';
 import { formatReference, parseReference } from './reference';
@@ -141,6 +142,11 @@ export class ImageStore {
   /** Like `docker import`, creates an image from a plain or compressed root file system archive. Returns its ID. */
   import(archive: Readable, options: ImportOptions = {}): Promise<string> {
     return this.importer.import(archive, options);
+  }
+
+  /** Adds an image that is made from files of this machine. Its tags must be normalized. */
+  addLocal(image: LocalImage): Promise<void> {
+    return this.importer.addLocal(image);
   }
 
   /** Adds an image under a normalized name. Rejects with the errors of `image`, too. */

@@ -4,7 +4,7 @@ import { createReadStream, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import { ensureStoredLocalImages } from '#images';
+import { dockerArchive, ensureStoredLocalImages, pauseImage, thisArchitecture } from '#images';
 import { descriptorOf, digestOf, imageOf, makeImage, makeTar, mediaTypes } from './images/made-image';
 import { RegistryProcess } from './images/registry-process';
 import { StoreLab } from './images/store-lab';
@@ -233,6 +233,16 @@ describe('built-in images', () => {
     await store.release('sandbox');
     await store.release('c');
     expect((await store.prune(true)).images).toEqual([]);
+  });
+
+  test('are the same as if they were loaded from their archive', async () => {
+    const store = await lab.open();
+    const image = { ...pauseImage(thisArchitecture()), tags: ['local.test/same:1'], config: { Cmd: ['same'] } };
+    await store.addLocal(image);
+    const added = await store.status('local.test/same:1');
+    expect(await store.load(dockerArchive(image))).toEqual([added?.id]);
+    expect(await store.status('local.test/same:1')).toEqual(added);
+    expect(lab.files('tmp')).toEqual([]);
   });
 });
 

@@ -11,6 +11,7 @@ import { parseConfig, type ParsedConfig } from '../image-config';
 import { type ImageContent } from '../image-service';
 import { type ChainLayer, type LayerStore } from '../layers/layer-store';
 import { diffIdOf } from '../layers/unpack';
+import { fileArchive, formatConfig, type LocalImage } from '../local/docker-archive';
 import { type ImageLimits } from '../options';
 import { formatReference, parseReference } from '../reference';
 import { type Platform } from '../registry/platform';
@@ -88,6 +89,28 @@ export class ArchiveImporter {
         await fs.rm(file, { force: true });
       }
     });
+  }
+
+  /**
+   * Adds an image that is made from files of this machine. The result is the same as with `load(dockerArchive(image))`, but the files are
+   * hashed once instead of three times, which a node's first start waits for.
+   */
+  async addLocal(image: LocalImage): Promise<void> {
+    const { blobs, layers, adder, signal } = this.dependencies;
+    const archive = addAbortSignal(signal, fileArchive(image.files));
+    const file = layers.newTemporary('local');
+    await archived('load', archive, async () => {
+      const diffId = await layers.createLowest(archive as AsyncIterable<Buffer>);
+      const config = Buffer.from(formatConfig(image, diffId));
+      const id = await blobs.write(config);
+      // The archive is needed only if another process removes the layer before the catalog has the image.
+      const storeArchive = async (): Promise<SpooledFile> => {
+        await fs.rm(file, { force: true });
+        return store(file, fileArchive(image.files) as AsyncIterable<Buffer>);
+      };
+      const added = { id, tags: image.tags, digests: [], blobs: [id], parsed: parseConfig(config) };
+      await adder.add([{ chainId: diffId, diffId, archive: storeArchive }], () => undefined, signal, added);
+    }).finally(() => fs.rm(file, { force: true }));
   }
 
   /** Adds an image under a normalized name. Reads only the layers that the store lacks, and verifies them. */

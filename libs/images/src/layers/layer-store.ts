@@ -12,7 +12,7 @@ import { type Caller, SharedTasks } from '../shared-tasks';
 import { TarError } from '../tar/header';
 import { type DevicePolicy, LayerWriter } from './layer-writer';
 import { SpecialFiles } from './special-files';
-import { unpack } from './unpack';
+import { unpack, unpackTar } from './unpack';
 import { ZstdError } from './zstd-frames';
 
 /** The number of layers to unpack concurrently. Each needs a CPU core and one or two threads of Node's pool. */
@@ -107,6 +107,27 @@ export class LayerStore {
     if (diffId !== layer.diffId) throw new ContentError(`${layer.diffId} is not the digest of a layer`);
   }
 
+  /**
+   * Creates a lowest layer from an uncompressed archive whose digest is not known yet, and resolves with its diff ID. The archive is read and
+   * hashed once, and never stored.
+   */
+  async createLowest(tar: AsyncIterable<Buffer>): Promise<string> {
+    const home = this.newTemporary('layer');
+    try {
+      const writer = await this.openWriter(home);
+      const { diffId, bytes } = await unpackTar(tar, writer, this.options.limits, home).catch(
+        async (error: unknown) => {
+          await writer.abandon();
+          throw error;
+        },
+      );
+      await this.complete(home, writer, [], { chainId: diffId, diffId, bytes });
+      return diffId;
+    } finally {
+      await removeDirectory(home);
+    }
+  }
+
   /** Removes a layer by a fast rename. `emptyTrash` frees its space, which takes longer. */
   async trash(chainId: string): Promise<void> {
     await fs.rename(this.home(chainId), this.newTemporary('trash')).catch(ignoreMissing);
@@ -159,12 +180,8 @@ export class LayerStore {
       const unpacked = await orAbort(this.unpackAside(home, layer, either, progress));
       await below;
       if (failures.length > 0 || unpacked === undefined) throw failures[0];
-      const problem = await this.finish(unpacked.writer, chain.slice(0, -1));
-      if (problem !== undefined) {
-        this.options.logger.warn({ layer: layer.diffId, problem }, 'cannot set the extended attributes of a layer');
-      }
-      const { bytes } = unpacked;
-      await this.putInPlace(home, { chainId: layer.chainId, diffId: layer.diffId, bytes });
+      const { writer, bytes } = unpacked;
+      await this.complete(home, writer, chain.slice(0, -1), { chainId: layer.chainId, diffId: layer.diffId, bytes });
       progress({ layer: layer.diffId, phase: 'done', current: bytes, total: bytes });
     } finally {
       await removeDirectory(home);
@@ -172,16 +189,30 @@ export class LayerStore {
   }
 
   /**
-   * Completes a layer based on those below. Rejects if one of them was removed or replaced meanwhile, because the result may then
-   * be wrong.
+   * Completes a layer based on those below, and puts it in place. Rejects if one of them was removed or replaced meanwhile, because the
+   * result may then be wrong.
    */
-  private async finish(writer: LayerWriter, below: readonly ChainLayer[]): Promise<string | undefined> {
+  private async complete(
+    home: string,
+    writer: LayerWriter,
+    below: readonly ChainLayer[],
+    record: LayerRecord,
+  ): Promise<void> {
     const lowers = below.map(({ chainId }) => this.directory(chainId)).reverse();
     const before = await inodesOf(lowers);
     const problem = await writer.finish(lowers);
     const after = await inodesOf(lowers);
     if (before.some((inode, at) => inode === undefined || inode !== after[at])) throw new LayersChangedError();
-    return problem;
+    if (problem !== undefined)
+      this.options.logger.warn({ layer: record.diffId, problem }, 'cannot set the extended attributes of a layer');
+    await this.putInPlace(home, record);
+  }
+
+  private async openWriter(home: string): Promise<LayerWriter> {
+    const root = path.join(home, 'fs');
+    const special = path.join(home, 'special');
+    for (const directory of [home, root, special]) await fs.mkdir(directory, { mode: 0o700 });
+    return new LayerWriter(root, new SpecialFiles(special), this.options.devices);
   }
 
   private async unpackAside(
@@ -193,9 +224,7 @@ export class LayerStore {
     const archive = await layer.archive(signal, progress);
     return this.slots.run(async () => {
       signal.throwIfAborted();
-      const [root, special] = [path.join(home, 'fs'), path.join(home, 'special')];
-      for (const directory of [home, root, special]) await fs.mkdir(directory, { mode: 0o700 });
-      const writer = new LayerWriter(root, new SpecialFiles(special), this.options.devices);
+      const writer = await this.openWriter(home);
       try {
         const { diffId, bytes } = await unpack(archive.path, writer, {
           limits: this.options.limits,

@@ -23,13 +23,26 @@ export interface UnpackOptions {
 }
 
 /** Unpacks a layer, which may be compressed. Rejects with `UnsafeLayerError`, `TarError` or an error of the decompressor. */
-export async function unpack(path: string, writer: LayerWriter, options: UnpackOptions): Promise<Unpacked> {
-  const { limits, signal, progress } = options;
+export function unpack(
+  path: string,
+  writer: LayerWriter,
+  { limits, signal, progress }: UnpackOptions,
+): Promise<Unpacked> {
+  return unpackTar(decompress(counted(readBlob(path, signal), progress)), writer, limits, dirname(path));
+}
+
+/** Unpacks an uncompressed layer. @param disk a directory on the file system whose free space the layer uses */
+export async function unpackTar(
+  tar: AsyncIterable<Buffer>,
+  writer: LayerWriter,
+  limits: ImageLimits,
+  disk: string,
+): Promise<Unpacked> {
   const hash = createHash('sha256');
-  const checkSpace = guardFreeSpace(dirname(path));
+  const checkSpace = guardFreeSpace(disk);
   let unpacked = 0;
   async function* hashed(): AsyncGenerator<Buffer> {
-    for await (const chunk of decompress(counted(readBlob(path, signal), progress))) {
+    for await (const chunk of tar) {
       unpacked += chunk.length;
       if (unpacked > limits.layerBytes) throw tooLarge(limits);
       await checkSpace(chunk.length);

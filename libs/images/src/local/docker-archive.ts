@@ -35,21 +35,27 @@ export function fileArchive(files: readonly ImageFile[]): Readable {
   return Readable.from(packFiles(files), { objectMode: false });
 }
 
-async function* packImage({ architecture, tags, files, config }: LocalImage): AsyncGenerator<Buffer> {
+/** The image's configuration, as JSON. Its digest is the image's ID. @param diffId the digest of `fileArchive(image.files)` */
+export function formatConfig({ architecture, config }: LocalImage, diffId: string): string {
+  return JSON.stringify({
+    architecture: machinePlatform(architecture).architecture,
+    os: 'linux',
+    created: epoch.toISOString(),
+    config,
+    rootfs: { type: 'layers', diff_ids: [diffId] },
+    history: [{ created: epoch.toISOString(), created_by: 'nestor' }],
+  });
+}
+
+async function* packImage(image: LocalImage): AsyncGenerator<Buffer> {
+  const { tags, files } = image;
   const hash = createHash('sha256');
   yield encodeHeader({ path: 'layer.tar', type: 'file', mode: 0o644, size: archiveSize(files) });
   for await (const chunk of packFiles(files)) {
     hash.update(chunk);
     yield chunk;
   }
-  const text = JSON.stringify({
-    architecture: machinePlatform(architecture).architecture,
-    os: 'linux',
-    created: epoch.toISOString(),
-    config,
-    rootfs: { type: 'layers', diff_ids: [`sha256:${hash.digest('hex')}`] },
-    history: [{ created: epoch.toISOString(), created_by: 'nestor' }],
-  });
+  const text = formatConfig(image, `sha256:${hash.digest('hex')}`);
   const name = `${createHash('sha256').update(text).digest('hex')}.json`;
   const manifest = JSON.stringify([{ Config: name, RepoTags: tags, Layers: ['layer.tar'] }]);
   yield* packFiles([

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { dockerArchive, type LocalImage } from './docker-archive';
+import { type LocalImage } from './docker-archive';
 import { planNodeImage } from './node-image';
 import { type Architecture, pauseCode, thisArchitecture } from './pause-program';
 import { type ImageStore } from '../image-store';
@@ -40,6 +40,6 @@ export async function ensureStoredLocalImages(
 }
 
 async function ensure(store: ImageStore, key: string, build: () => Promise<LocalImage>): Promise<void> {
-  if ((await store.status(key)) === undefined) await store.load(dockerArchive(await build()));
+  if ((await store.status(key)) === undefined) await store.addLocal(await build());
   await store.pin(key);
 }
