@@ -63,6 +63,8 @@ const shared = {
 };
 
 const skipUnmetNeeds = '<rootDir>/tools/test-runner/skip-unmet-needs.ts';
+/** Each end-to-end suite has a jest process, which would otherwise look at all files of the checkout first. */
+const testRoots = ['<rootDir>/test'];
 
 module.exports = {
   projects: [
@@ -76,6 +78,7 @@ module.exports = {
     {
       ...shared,
       displayName: 'e2e',
+      roots: testRoots,
       testMatch: ['<rootDir>/test/**/*.spec.ts'],
       setupFilesAfterEnv: [...shared.setupFilesAfterEnv, skipUnmetNeeds, '<rootDir>/test/tools/patience.ts'],
     },
@@ -83,6 +86,7 @@ module.exports = {
     {
       ...shared,
       displayName: 'long',
+      roots: testRoots,
       testMatch: ['<rootDir>/test/**/*.long.ts'],
       setupFilesAfterEnv: [...shared.setupFilesAfterEnv, skipUnmetNeeds],
     },

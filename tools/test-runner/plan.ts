@@ -104,10 +104,12 @@ export class Planner {
     const isInLevel = needs.has('only-node') ? !leavesQuickSuitesToClone(this.options) : this.options.level !== 'quick';
     if (!isInLevel) return [];
     const isVirtual = path.startsWith('test/virtual/');
+    const isLongSuite = path.endsWith('.long.ts');
     const work: JestRun = {
-      project: path.endsWith('.long.ts') ? 'long' : 'e2e',
+      project: isLongSuite ? 'long' : 'e2e',
       paths: [path],
-      args: needs.has('only-node') ? [SHARED_MODULES] : [],
+      // Outside of a sandbox, a suite loads the code that the build has compiled.
+      args: isLongSuite && !needs.has('only-node') ? [] : [SHARED_MODULES],
       imageScript: isVirtual ? path.replace(/long\.ts$/, 'image.mjs') : undefined,
     };
     const job: Job = {

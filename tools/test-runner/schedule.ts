@@ -16,8 +16,8 @@ const MIN_IDLE_SHARE = 0.2;
 
 /** A job gets the slots of the first row whose share of a processor it has used, on average over its duration. */
 const SLOTS_BY_LOAD = [
-  { load: 1.2, slots: 3 },
-  { load: 0.65, slots: 2 },
+  { load: 1.4, slots: 3 },
+  { load: 0.55, slots: 2 },
   { load: 0.2, slots: 1 },
 ];
 
