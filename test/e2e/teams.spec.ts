@@ -430,7 +430,7 @@ describe('a name that is used again', () => {
   it('gives a new user neither the token nor the restored roles of a removed one, and names other bindings', async () => {
     const users = new ClusterUsers(admin);
     await addNamespace('former');
-    const removed = await addUser('kim', 'edit', 'former');
+    const removedToken = await users.add('kim', 'edit', ['former']);
     const { metadata, roleRef, subjects } = await admin.get(resources.roleBindings, {
       namespace: 'former',
       name: 'nestor-user:kim',
@@ -443,7 +443,8 @@ describe('a name that is used again', () => {
 
     await users.remove('kim');
     const added = await addUser('kim', 'edit', 'plain');
-    await expect(removed.list(resources.pods, { namespace: 'plain' })).rejects.toThrow('Unauthorized');
+    // Not with a client, which would load the administrator's kubeconfig again after a 401.
+    expect(await read(removedToken, '/api/v1/namespaces/plain/pods')).toContain('"code":401');
     await expect(added.list(resources.pods, { namespace: 'former' })).rejects.toThrow('cannot list');
     await expect(admin.create(resources.roleBindings, saved)).rejects.toThrow('an earlier user named kim');
     await admin.create(resources.roleBindings, { metadata: { namespace: 'former', name: 'own' }, roleRef, subjects });
