@@ -5,10 +5,9 @@ import { findChangedPaths, selectConcerned } from './changes';
 import { CostTable } from './costs';
 import { root } from './job';
 import { UsageError } from './options';
+import { listSuites } from './suites';
 
-const suites = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
-  .map((path) => `test/${path.replaceAll('\\', '/')}`)
-  .filter((path) => /\.(spec|long)\.ts$/.test(path) && !path.includes('node_modules'));
+const suites = [...listSuites('e2e'), ...listSuites('long')];
 
 describe('the suites that concern a change', () => {
   const candidates = [

@@ -1,10 +1,11 @@
 // Finds the suites that concern changed files, for `--changed`.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, posix, relative, resolve } from 'node:path';
 import { AREAS } from './areas';
 import { root } from './job';
 import { UsageError } from './options';
+import { listFiles } from './suites';
 
 /** A change of these files, or of a folder of the product without an area, concerns every suite. */
 const SHARED = /^(apps\/|libs\/|package(-lock)?\.json$|jest\.config\.cjs$|\.swcrc$|tools\/jest\/)/;
@@ -58,7 +59,8 @@ function findConcernedPrefixes(path: string): string[] {
 
 /** The files in test/ that import one of the changed files, directly or through other files. */
 function findImporters(changed: readonly string[]): Set<string> {
-  const imports = new Map([...listTestSources('test')].map((file) => [file, readRelativeImports(file)]));
+  const sources = [...listFiles('test')].filter((file) => file.endsWith('.ts'));
+  const imports = new Map(sources.map((file) => [file, readRelativeImports(file)]));
   const isChanged = (file: string): boolean => changed.some((path) => file.startsWith(path));
   const found = new Set([...imports.keys()].filter(isChanged));
   // The loop also visits the files that it adds.
@@ -66,14 +68,6 @@ function findImporters(changed: readonly string[]): Set<string> {
     for (const [importer, imported] of imports) if (imported.includes(file)) found.add(importer);
   }
   return found;
-}
-
-function* listTestSources(folder: string): Generator<string> {
-  for (const entry of readdirSync(join(root, folder), { withFileTypes: true })) {
-    const path = `${folder}/${entry.name}`;
-    if (entry.isDirectory() && entry.name !== 'node_modules') yield* listTestSources(path);
-    else if (path.endsWith('.ts')) yield path;
-  }
 }
 
 function readRelativeImports(file: string): string[] {

@@ -11,7 +11,7 @@ import { readJestReport, singleResult, type SuiteResult } from './results';
 import { SLOTS } from './schedule';
 import { say } from './summary';
 
-export const JEST = join(root, 'node_modules/jest/bin/jest.js');
+const JEST = join(root, 'node_modules/jest/bin/jest.js');
 /** How long jest may take to exit after its report. */
 const EXIT_MS = 20_000;
 

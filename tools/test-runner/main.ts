@@ -1,10 +1,9 @@
-import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { join, relative } from 'node:path';
 import { findChangedPaths, selectConcerned } from './changes';
 import { CostTable } from './costs';
-import { type JestRun, type Job, root } from './job';
-import { JEST, type JobResult, JobRunner } from './job-runner';
+import { type Job, root } from './job';
+import { type JobResult, JobRunner } from './job-runner';
 import { HELP, type Options, parseOptions, UsageError } from './options';
 import { PARTS } from './parts';
 import { FRESH_CLONE, leavesQuickSuitesToClone, Planner } from './plan';
@@ -23,7 +22,7 @@ export async function main(args: readonly string[]): Promise<number> {
     }
     const seed = process.env['NESTOR_SEED'] ?? String(randomInt(2 ** 31));
     const isSelected = createSelector(options);
-    const jobs = new Planner({ options, seed, costs: CostTable.read(), listSuites, isSelected }).plan();
+    const jobs = new Planner({ options, seed, costs: CostTable.read(), isSelected }).plan();
     if (options.onlyLists) {
       for (const job of jobs) say(describeJob(job));
       return 0;
@@ -40,12 +39,6 @@ export async function main(args: readonly string[]): Promise<number> {
 function createSelector({ patterns, changed }: Options): (path: string) => boolean {
   if (changed !== undefined) return selectConcerned(findChangedPaths(changed));
   return (path) => patterns.length === 0 || patterns.some((pattern) => new RegExp(pattern).test(path));
-}
-
-function listSuites(project: JestRun['project']): string[] {
-  const args = [JEST, '--listTests', '--json', '--selectProjects', project];
-  const output = execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8', stdio: 'pipe' });
-  return (JSON.parse(output) as string[]).map((path) => relative(root, path).replaceAll('\\', '/')).sort();
 }
 
 function describeJob({ name, work, slots, usesDocker, isOnline }: Job): string {

@@ -6,6 +6,7 @@ import { findLongVariant, type Need, readNeeds } from './needs';
 import { type Options } from './options';
 import { divideGate, findLongPart, SHARES } from './parts';
 import { countSlots, SLOTS } from './schedule';
+import { listSuites } from './suites';
 
 /** This suite runs `npm test` in a copy of the sources. A whole gate counts those results, instead of running the same suites again. */
 export const FRESH_CLONE = 'test/install/package/fresh-clone.spec.ts';
@@ -23,8 +24,6 @@ export interface PlanInput {
   readonly options: Options;
   readonly seed: string;
   readonly costs: CostTable;
-  /** The paths of a jest project's suites. */
-  readonly listSuites: (project: JestRun['project']) => readonly string[];
   /** Whether the patterns, or the changed files, select this suite. */
   readonly isSelected: (path: string) => boolean;
 }
@@ -61,7 +60,7 @@ export class Planner {
   }
 
   private select(project: JestRun['project']): string[] {
-    return this.input.listSuites(project).filter(this.input.isSelected);
+    return listSuites(project).filter(this.input.isSelected);
   }
 
   private findCost(costName: string): Cost {

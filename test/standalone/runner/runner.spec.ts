@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { CostTable } from '../../../tools/test-runner/costs';
 import { readReport } from '../../../tools/test-runner/results';
 import { SLOTS } from '../../../tools/test-runner/schedule';
+import { listSuites } from '../../../tools/test-runner/suites';
 import { eventually } from '../../tools/eventually';
 
 const root = join(__dirname, '../../..');
@@ -41,6 +42,13 @@ function runTests(
   const options = { cwd: project, encoding: 'utf8', env: { ...process.env, ...env } } as const;
   return spawnSync(process.execPath, ['scripts/test.mjs', ...args], options);
 }
+
+it('finds the same suites in this checkout as jest', () => {
+  const args = ['node_modules/jest/bin/jest.js', '--listTests', '--json'];
+  const found = JSON.parse(spawnSync(process.execPath, args, { cwd: root, encoding: 'utf8' }).stdout) as string[];
+  const own = [...listSuites('unit'), ...listSuites('e2e'), ...listSuites('long')];
+  expect(own.map((path) => join(root, path)).sort()).toEqual(found.sort());
+});
 
 it('counts the first result of a suite that would pass a second time', () => {
   const failsOnce = `it('fails once', () => { const fs = require('node:fs'); if (fs.existsSync('marker')) { fs.rmSync('marker'); throw new Error('first'); } });`;
