@@ -5,6 +5,7 @@ import { type PersistentVolume, type PersistentVolumeClaim } from '#api';
 import { decodeJson, type KubernetesObject, systemClock } from '#machinery';
 import { type BackupManifest, type Manifest, readArchive, storeEntry, treeOf } from '#snapshot';
 import { openStore, restoreSnapshot } from '#store';
+import { userNames } from '#teams';
 import { boundVolumeOf } from '#volumes';
 import { createDecryptor } from '../../../composition';
 import { reportFile, type ServerReport } from '../backup/read-backup';
@@ -38,8 +39,6 @@ export interface BackupContents {
 }
 
 const BLOCK_BYTES = 4096;
-/** Has a ServiceAccount for each user of `nestor user`. */
-export const USERS_NAMESPACE = 'nestor-users';
 
 /** @param namespace empty for a cluster-scoped resource */
 export function findSaved(
@@ -96,7 +95,7 @@ export async function readContents(read: BackupReader, scratch: string, namespac
   const { kvs } = await store.range({ key: '/registry/', rangeEnd: '/registry0' }).finally(() => store.close());
   const objects = kvs.flatMap(({ key, value }) => {
     const [, resource = '', inNamespace = ''] = /^\/registry\/([^/]+\/[^/]+)\/(?:([^/]+)\/)?/.exec(key) ?? [];
-    const isUser = resource === 'core/serviceaccounts' && inNamespace === USERS_NAMESPACE;
+    const isUser = resource === 'core/serviceaccounts' && inNamespace === userNames.namespace;
     const isAlwaysRead = isUser || /^core\/(namespaces|persistentvolume(claim)?s)$/.test(resource);
     if (inNamespace !== namespace && !isAlwaysRead) return [];
     return { resource, object: decodeJson(Buffer.from(decrypt(key, value)).toString()) as KubernetesObject };

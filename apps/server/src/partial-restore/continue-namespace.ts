@@ -14,7 +14,7 @@ export async function continueNamespace(client: ObjectClient, step: Step, savedA
   const name = manifest.metadata?.name ?? '';
   const key = { namespace: '', name };
   const current = await client.get(resources.namespaces, key);
-  const isOfSameTeam = existing === undefined || teamOf(existing) === teamOf(saved.object);
+  const isOfSameTeam = teamOf(current) === teamOf(saved.object);
   const isContinued = name === saved.object.metadata?.name && isOfSameTeam;
   // `--overwrite` has replaced the annotations, but the namespace keeps the past that it had.
   const before = existing?.metadata?.uid === current.metadata?.uid ? (existing ?? current) : current;

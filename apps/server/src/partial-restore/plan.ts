@@ -1,8 +1,8 @@
 import { type Namespace, resources, type RoleBinding } from '#api';
 import { type ObjectClient } from '#client';
 import { controllerOf, type DeepReadonly, getOrCreate, ignoring, type KubernetesObject, UserError } from '#machinery';
-import { teamOf } from '#teams';
-import { type BackupContents, findSaved, type SavedObject, savedVolumeOf, USERS_NAMESPACE } from './backup-contents';
+import { teamOf, userNames } from '#teams';
+import { type BackupContents, findSaved, type SavedObject, savedVolumeOf } from './backup-contents';
 import {
   CLAIMS,
   creationRank,
@@ -116,15 +116,15 @@ async function planTeam(client: ObjectClient, steps: Step[], overwrite: boolean)
 /** A RoleBinding knows a user only by name. If that user was removed and the name was given out again, it may be another person. */
 async function skipReusedUserNames(client: ObjectClient, contents: BackupContents, steps: Step[]): Promise<Step[]> {
   if (!steps.some(({ saved }) => saved.resource === ROLE_BINDINGS)) return steps;
-  const { items: users } = await client.list(resources.serviceAccounts, { namespace: USERS_NAMESPACE });
+  const { items: users } = await client.list(resources.serviceAccounts, { namespace: userNames.namespace });
   const reusedNames = users.flatMap(({ metadata: { name = '', uid } = {} }) => {
-    const earlier = findSaved(contents, 'core/serviceaccounts', USERS_NAMESPACE, name);
+    const earlier = findSaved(contents, 'core/serviceaccounts', userNames.namespace, name);
     return earlier === undefined || earlier.metadata?.uid === uid ? [] : name;
   });
   return steps.map((step): Step => {
     if (step.saved.resource !== ROLE_BINDINGS || !['create', 'replace'].includes(step.action)) return step;
     const user = (step.manifest as RoleBinding).subjects?.find(
-      ({ namespace, name }) => namespace === USERS_NAMESPACE && reusedNames.includes(name),
+      ({ namespace, name }) => namespace === userNames.namespace && reusedNames.includes(name),
     );
     if (user === undefined) return step;
     const cause = `the user ${user.name} has been created anew since the backup`;
