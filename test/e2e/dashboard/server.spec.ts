@@ -44,10 +44,13 @@ describe("the dashboard's server", () => {
     expect(await statusOf('/api/v1/namespaces/default/pods')).toBe(200);
     expect(await statusOf('/api/v1/namespaces/default/secrets')).toBe(403);
     expect(await statusOf('/api/v1/namespaces/kube-system/pods')).toBe(403);
+    const cookies = await page.context().cookies();
     await page.evaluate(async () => {
       const { csrfToken } = (await (await fetch('/api/session')).json()) as { csrfToken: string };
       await fetch('/api/session', { method: 'DELETE', headers: { 'x-csrf-token': csrfToken } });
     });
+    // A copy of the cookie must be worthless, too.
+    await page.context().addCookies(cookies);
     expect(await statusOf('/api/v1/namespaces/default/pods')).toBe(401);
   });
 

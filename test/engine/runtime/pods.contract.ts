@@ -336,7 +336,7 @@ export function describePods(get: () => Pods): void {
       [
         'sh',
         '-c',
-        'id -u; id -g; id -G; touch /x || echo ro; cat /data/missing/f 2>/dev/null; touch /data/y && echo rw; touch /ro/z || echo kept',
+        'id -u; id -g; id -G; touch /x 2>&1 | grep -q Read-only && echo ro; cat /data/missing/f 2>/dev/null; touch /data/y && echo rw; touch /ro/z || echo kept',
       ],
       {
         security: {
@@ -351,7 +351,8 @@ export function describePods(get: () => Pods): void {
         ],
       },
     );
-    chmodSync(join(directory, 'made'), 0o777);
+    // Only the mounts must keep this user from writing.
+    for (const folder of [directory, join(directory, 'made')]) chmodSync(folder, 0o777);
     await runtime.startContainer(id);
     const lines = (await outputOf(id)).split('\n');
     expect(lines).toEqual(expect.arrayContaining(['1234', '55', '55 77', 'ro', 'rw', 'kept']));
