@@ -102,8 +102,8 @@ export class Planner {
     const needs = readNeeds(join(root, path));
     const isInLevel = needs.has('only-node') ? !leavesQuickSuitesToClone(this.options) : this.options.level !== 'quick';
     if (!isInLevel) return [];
-    const isVirtual = path.startsWith('test/virtual/');
     const isLongSuite = path.endsWith('.long.ts');
+    const isVirtual = isLongSuite && path.startsWith('test/virtual/');
     const work: JestRun = {
       project: isLongSuite ? 'long' : 'e2e',
       paths: [path],
