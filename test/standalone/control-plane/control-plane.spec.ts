@@ -1,4 +1,3 @@
-/** @needs only-node */
 import { execFileSync } from 'node:child_process';
 import { mistakes } from './mistakes';
 import { runSimulation } from './run-command';

@@ -1,4 +1,3 @@
-/** @needs only-node */
 import { isLong, seed } from '../../tools/run-settings';
 import { explain, simulate } from './simulate';
 import { drawSequence } from './steps';
