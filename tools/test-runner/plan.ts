@@ -131,7 +131,9 @@ export class Planner {
 
   private countSuiteSlots(costName: string, needs: ReadonlySet<Need>): number {
     const runsAlone = needs.has('alone') || (this.isLong && needs.has('alone-when-long'));
-    return runsAlone ? SLOTS : countSlots(this.findCost(costName));
+    if (runsAlone) return SLOTS;
+    // The clone has a runner of its own, which uses all processors.
+    return costName === FRESH_CLONE ? SLOTS - 1 : countSlots(this.findCost(costName));
   }
 
   /**

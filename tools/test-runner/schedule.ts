@@ -16,8 +16,7 @@ const MIN_IDLE_SHARE = 0.2;
 
 /** A job gets the slots of the first row whose share of a processor it has used, on average over its duration. */
 const SLOTS_BY_LOAD = [
-  { load: 1.4, slots: 3 },
-  { load: 0.55, slots: 2 },
+  { load: 0.6, slots: 2 },
   { load: 0.2, slots: 1 },
 ];
 
