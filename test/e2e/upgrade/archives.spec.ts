@@ -3,8 +3,16 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ServersLab, START_MS } from '../../server/servers-lab';
 import { eventually } from '../../tools/eventually';
+import { onlyInLongRun } from '../../tools/run-settings';
 
 jest.setTimeout(3 * START_MS);
+
+/** The gate opens each form once. The long tests open the other forms of each version. */
+const FORMS_OF_GATE: Readonly<Record<string, readonly string[]>> = {
+  '41d1f868': ['a data directory'],
+  b779fd3a: ['a snapshot'],
+  '0b0d9b53': ['a server', 'an encrypted backup'],
+};
 
 for (const version of readdirSync(__dirname).filter((name) => existsSync(join(__dirname, name, 'server.tar.gz')))) {
   describe(`a Compose project of commit ${version}`, () => {
@@ -21,12 +29,19 @@ for (const version of readdirSync(__dirname).filter((name) => existsSync(join(__
     });
     afterEach(() => lab?.destroy());
 
-    it.each([
+    const forms = [
       ['a data directory', `${unpack('compose.tar.gz')}; nestor up --detach`, purge],
       ['a snapshot', `gunzip <${files}/snapshot.tar.gz >old.tar; nestor snapshot restore ./old.tar`, purge],
       ['a server', `${unpack('server.tar.gz')}; nestor server init`, leave],
       ['an encrypted backup', `nestor server restore ${files}/backup.tar.enc --key-file backup.key`, leave],
-    ])('comes back from %s with its volume, and can be removed', async (_, open, remove) => {
+    ] as const;
+    for (const [form, open, remove] of forms) {
+      const declare = () =>
+        it(`comes back from ${form} with its volume, and can be removed`, () => expectRestored(open, remove));
+      onlyInLongRun(declare, !FORMS_OF_GATE[version]?.includes(form));
+    }
+
+    async function expectRestored(open: string, remove: string): Promise<void> {
       const read = (): Promise<string> =>
         sh(`nestor compose exec -T app node -p "fs.readFileSync('/data/note', 'utf8')"`);
       await sh(open);
@@ -35,6 +50,6 @@ for (const version of readdirSync(__dirname).filter((name) => existsSync(join(__
       expect(await read()).toBe('Füße, 店\n');
       await sh(remove);
       expect(existsSync(lab.path('host1'))).toBe(false);
-    });
+    }
   });
 }

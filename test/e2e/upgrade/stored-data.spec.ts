@@ -8,6 +8,7 @@ import { LocalServer, openDatabase } from '#postgres';
 import { silentLogger } from '#telemetry';
 import { eventually } from '../../tools/eventually';
 import { NestorCluster } from '../../tools/nestor';
+import { onlyInLongRun } from '../../tools/run-settings';
 
 /** The stored rows grow older with every run. */
 const forever = '200000h';
@@ -45,7 +46,13 @@ async function restoreDump(home: string, file: string): Promise<void> {
   }
 }
 
-for (const version of readdirSync(__dirname).filter((name) => existsSync(join(__dirname, name, 'postgres.sql')))) {
+/** The oldest and the newest. The long tests open the versions between them. */
+const VERSIONS_OF_GATE = ['862ee5ad', '0b0d9b53'];
+
+for (const version of readdirSync(__dirname).filter((name) => existsSync(join(__dirname, name, 'postgres.sql'))))
+  onlyInLongRun(() => describeVersion(version), !VERSIONS_OF_GATE.includes(version));
+
+function describeVersion(version: string): void {
   describe(`volumes, history and logs of commit ${version}`, () => {
     const cluster = new NestorCluster({ runtime: 'fake', dashboard: true, logs: true, env, within });
     const kubectl = (command: string): Promise<string> => cluster.kubectl(...command.split(' '));
