@@ -41,12 +41,6 @@ const specialLibraryRules = Object.entries(specialLibraries).map(([name, users])
 /** Layering: libs know nothing of apps, and components know nothing of each other. */
 module.exports = {
   forbidden: [
-    {
-      name: 'no-circular',
-      severity: 'error',
-      from: {},
-      to: { circular: true },
-    },
     { name: 'libs-not-to-apps', severity: 'error', from: { path: '^libs/' }, to: { path: '^apps/' } },
     {
       name: 'apps-are-islands',
@@ -139,6 +133,7 @@ module.exports = {
     // Projects of their own.
     exclude: { path: '^(examples|test/install/package/consumer|test/peers/real-software/pepr)/' },
     tsPreCompilationDeps: true,
+    skipAnalysisNotInRules: true,
     tsConfig: { fileName: 'tsconfig.json' },
     enhancedResolveOptions: {
       conditionNames: ['nestor-source', 'node', 'require', 'import', 'default', 'types'],

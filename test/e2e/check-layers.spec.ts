@@ -33,6 +33,15 @@ describe('check:layers', () => {
     expect(code).toBe(1);
   });
 
+  it('fails on a cycle between the files of one folder, also if it only imports a type', async () => {
+    const { code, stdout } = await check({
+      'libs/x/src/c/leaf.ts': "import './other'; export type T = 1;",
+      'libs/x/src/c/other.ts': "import type { T } from './leaf';",
+    });
+    expect(stdout).toContain('no-circular: libs/x/src/c/leaf.ts → libs/x/src/c/other.ts → libs/x/src/c/leaf.ts');
+    expect(code).toBe(1);
+  });
+
   it('fails on the rules of dependency-cruiser, and finds no cycle in the imports of a test', async () => {
     const { code, stdout } = await check({ 'libs/x/src/c/back.spec.ts': "import '../a/leaf'; import './missing';" });
     expect(stdout).toContain('not-to-unresolvable');

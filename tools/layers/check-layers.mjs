@@ -1,6 +1,7 @@
-// Checks the folders in the arguments by the rules of .dependency-cruiser.cjs, for cycles between sibling folders, and for the
-// sizes of the command line and of the server's index.
-// dependency-cruiser's own `scope: 'folder'` counts tests, and misses cycles that lead through subfolders.
+// Checks the folders in the arguments by the rules of .dependency-cruiser.cjs, for cycles between files and between sibling folders, and for
+// the sizes of the command line and of the server's index.
+// dependency-cruiser's own `circular` searches anew from each import, which takes longer than all the rest. Its `scope: 'folder'` counts
+// tests, and misses cycles that lead through subfolders.
 import { readFileSync } from 'node:fs';
 import { cruise, format } from 'dependency-cruiser';
 import readOptions from 'dependency-cruiser/config-utl/extract-depcruise-options';
@@ -12,6 +13,14 @@ const MAX_CLI_LINES = 6000;
 const MAX_SERVER_EXPORTS = 30;
 
 const isSource = (file) => /^(apps|libs)\//.test(file) && !/\.(spec|contract|fixture)\.tsx?$/.test(file);
+
+/** For each file, the files that it imports, with the name by which it does. */
+function fileImports(modules) {
+  const describe = (source, { resolved, module }) => [resolved, `${source} imports '${module}'`];
+  return new Map(
+    modules.map(({ source, dependencies }) => [source, new Map(dependencies.map((one) => describe(source, one)))]),
+  );
+}
 
 /** For each folder, the siblings that it imports, with one of these imports. A folder includes its subfolders. */
 function siblingImports(modules) {
@@ -36,22 +45,25 @@ const { output, exitCode } = await format(result, { outputType: 'err' });
 console.log(output);
 if (exitCode !== 0) process.exitCode = 1;
 
-const graph = siblingImports(result.modules);
-const visited = new Set();
-
-function reportCycles(folder, path) {
-  if (path.includes(folder)) {
-    const cycle = path.slice(path.indexOf(folder));
-    console.log(`error no-folder-cycle: ${[...cycle, folder].join(' → ')}`);
-    for (const [index, from] of cycle.entries()) console.log(`  ${graph.get(from).get(cycle[index + 1] ?? folder)}`);
-    process.exitCode = 1;
+/** @param graph for each file or folder, those that it imports, each with a line that says how */
+function reportCycles(rule, graph) {
+  const visited = new Set();
+  function visit(node, path) {
+    if (path.includes(node)) {
+      const cycle = path.slice(path.indexOf(node));
+      console.log(`error ${rule}: ${[...cycle, node].join(' → ')}`);
+      for (const [index, from] of cycle.entries()) console.log(`  ${graph.get(from).get(cycle[index + 1] ?? node)}`);
+      process.exitCode = 1;
+    }
+    if (visited.has(node)) return;
+    visited.add(node);
+    for (const next of graph.get(node)?.keys() ?? []) visit(next, [...path, node]);
   }
-  if (visited.has(folder)) return;
-  visited.add(folder);
-  for (const next of graph.get(folder)?.keys() ?? []) reportCycles(next, [...path, folder]);
+  for (const node of graph.keys()) visit(node, []);
 }
 
-for (const folder of graph.keys()) reportCycles(folder, []);
+reportCycles('no-circular', fileImports(result.modules));
+reportCycles('no-folder-cycle', siblingImports(result.modules));
 
 function checkLimit(rule, count, limit) {
   if (count <= limit) return;
