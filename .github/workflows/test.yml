@@ -31,3 +31,6 @@ jobs:
       # With CI set, a test fails instead of being skipped if it needs root or a missing program.
       - run: env -u CI npm test
         shell: bash
+      # These suites need only Node as well, but take too long for `npm test`.
+      - run: env -u CI npm run test:all -- standalone/test-kit/ e2e/fake-cluster e2e/upgrade/upgrade
+        shell: bash

@@ -145,27 +145,27 @@ describe('the commands of docs/start/one-server.md', () => {
     expect(await onLaptop(run.replace('--rm', '--rm --build'))).toBe('unfinished\n');
   });
 
-  it('rolls the project back to its first upload and restarts it, without a failed request', async () => {
-    const compose = (command: string) =>
-      onLaptop(`nestor compose --namespace shop ${command.replace(/ |$/, ' --context prod ')}`);
-    const visits = addresses.map((address) => visit(address).replaceAll('shop.example', 'www.example'));
-    const listPods = () => compose('ps -q');
-    const visitors = visits.map((curl) => lab.start('host4', `exec ${curl}'/?[1-99999]' --no-buffer --rate 10/s`));
-    await eventually(() => visitors.forEach(({ output }) => expect(output).toContain('second')));
-    expect(await onLaptop('cd /; nestor compose -p shop rollback --context prod')).toContain('keeps serving');
-    const before = await listPods();
-    await compose('restart');
-    for (const pod of (await listPods()).trim().split('\n')) expect(before).not.toContain(pod);
-    for (const visitor of visitors) {
-      await visitor.stop();
-      expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['first', 'second']));
-    }
-    expect(await onLaptop(visits.join('\n'))).toBe('first\n'.repeat(3));
-    expect(await compose('run --rm web busybox cat /www/index.html')).toBe('first\n');
-    expect(await compose('releases')).toMatch(/\n1 .* up +(web: .*)\n2 .*\n3 .* rollback 1 +\1\n$/);
-  });
-
   onlyInLongRun(() => {
+    it('rolls the project back to its first upload and restarts it, without a failed request', async () => {
+      const compose = (command: string) =>
+        onLaptop(`nestor compose --namespace shop ${command.replace(/ |$/, ' --context prod ')}`);
+      const visits = addresses.map((address) => visit(address).replaceAll('shop.example', 'www.example'));
+      const listPods = () => compose('ps -q');
+      const visitors = visits.map((curl) => lab.start('host4', `exec ${curl}'/?[1-99999]' --no-buffer --rate 10/s`));
+      await eventually(() => visitors.forEach(({ output }) => expect(output).toContain('second')));
+      expect(await onLaptop('cd /; nestor compose -p shop rollback --context prod')).toContain('keeps serving');
+      const before = await listPods();
+      await compose('restart');
+      for (const pod of (await listPods()).trim().split('\n')) expect(before).not.toContain(pod);
+      for (const visitor of visitors) {
+        await visitor.stop();
+        expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['first', 'second']));
+      }
+      expect(await onLaptop(visits.join('\n'))).toBe('first\n'.repeat(3));
+      expect(await compose('run --rm web busybox cat /www/index.html')).toBe('first\n');
+      expect(await compose('releases')).toMatch(/\n1 .* up +(web: .*)\n2 .*\n3 .* rollback 1 +\1\n$/);
+    });
+
     it('rolls back replicas, a job and a broken update without a failed request, and keeps a volume', async () => {
       const compose = (command: string, rest = '') => onLaptop(`nestor compose ${command} --context prod ${rest}`);
       const common = { build: '.', image: 'app', stop_grace_period: '1s', user: '0' };

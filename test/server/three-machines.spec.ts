@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { type ClusterStatus } from '../../apps/server';
 import { eventually } from '../tools/eventually';
 import { fakeTimeLibrary } from '../tools/requirements';
+import { onlyInLongRun } from '../tools/run-settings';
 import { Database } from './database';
 import { documentedSteps } from './documented-steps';
 import { type HostCommand, ServersLab, START_MS } from './servers-lab';
@@ -37,7 +38,7 @@ const VIRTUAL_ADDRESS = '10.0.0.100';
 
 jest.setTimeout(3 * START_MS);
 
-// The tests follow the page from top to bottom, with one cluster. On the way it is backed up, upgraded, lost and restored.
+// The tests follow the page from top to bottom, with one cluster. On the way it is backed up and upgraded, and loses a server.
 describe('the commands of docs/operate/three-machines.md', () => {
   let lab: ServersLab;
   let token = '';
@@ -188,20 +189,23 @@ describe('the commands of docs/operate/three-machines.md', () => {
     await eventually(() => lab.sh(client, request), START_MS).finally(() => lab.setCable(holders[0]!, 'up'));
   });
 
-  it('restores the encrypted backup onto three empty machines, with the rows of the database', async () => {
-    for (const host of lab.hosts) {
-      await lab.reinstall(host);
-      await lab.sh(host, firewall());
-    }
-    await run({
-      host: 'host1',
-      script: `nestor server restore ${file('backups')}/*.enc --address 10.0.0.11 --key-file ${file('key')}`,
+  // In the gate, lifecycle.spec.ts restores a backup onto two machines, and archives.spec.ts an encrypted one.
+  onlyInLongRun(() => {
+    it('restores the encrypted backup onto three empty machines, with the rows of the database', async () => {
+      for (const host of lab.hosts) {
+        await lab.reinstall(host);
+        await lab.sh(host, firewall());
+      }
+      await run({
+        host: 'host1',
+        script: `nestor server restore ${file('backups')}/*.enc --address 10.0.0.11 --key-file ${file('key')}`,
+      });
+      await expect(lab.sh('host1', 'nestor server leave --force')).rejects.toThrow('restored-volumes/host2');
+      await Promise.all(stepsOf('Create the cluster').slice(1).map(run));
+      await database.start();
+      expect(await database.query('select count(*), sum(n) from orders')).toBe('10000|50005000');
+      expect(await lab.sh('host1', 'cat /var/lib/nestor/nodes/host1/local-volumes/*/shallow')).toBe('kept');
     });
-    await expect(lab.sh('host1', 'nestor server leave --force')).rejects.toThrow('restored-volumes/host2');
-    await Promise.all(stepsOf('Create the cluster').slice(1).map(run));
-    await database.start();
-    expect(await database.query('select count(*), sum(n) from orders')).toBe('10000|50005000');
-    expect(await lab.sh('host1', 'cat /var/lib/nestor/nodes/host1/local-volumes/*/shallow')).toBe('kept');
   });
 
   it('deletes the volumes of deleted claims', async () => {

@@ -21,7 +21,7 @@ describe('docker-compose.yml with optional services and more failures', () => {
     await project.removeRequested(...services);
   }, 400_000);
 
-  it.each(['store-0', 'nats', 'deployment-controller', 'scheduler', 'api'])(
+  it.each(['gateway-0', 'store-0', 'nats', 'deployment-controller', 'scheduler', 'api'])(
     'goes on when %s is killed',
     expectToSurviveKill,
     240_000,

@@ -70,8 +70,6 @@ describe('docker-compose.yml', () => {
     expect(await inPod(version)).toContain('"gitVersion"');
   });
 
-  it('goes on when a gateway is killed', () => expectToSurviveKill('gateway-0'), 240_000);
-
   it(
     'goes on when the leader of the store is killed',
     async () => expectToSurviveKill(await project.storeLeader()),

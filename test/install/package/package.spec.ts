@@ -169,16 +169,19 @@ test('nestor up, status and down', async () => {
   await expect(access(env.NESTOR_HOME)).rejects.toThrow('ENOENT');
 });
 
-test.each([
-  ['commonjs', []],
-  ['module', ['--experimental-vm-modules']],
-])('jest, %s: passes, and leaves no handle open', async (name, nodeFlags) => {
-  // `--detectOpenHandles` would record a stack trace for each promise and timer of the cluster.
-  const teardown = { globalTeardown: './jest-teardown.cjs', forceExit: true };
-  const config = { testMatch: [`**/${name}*.jest.*`], transform: {}, testTimeout: PATIENCE_MS, ...teardown };
-  const args = ['--rootDir', project, '-i', '--config', JSON.stringify(config)];
-  expect(await inProject(process.execPath, [...nodeFlags, own('jest'), ...args])).toMatch(/Test Suites: 2 passed/);
-});
+function testJest(name: string, nodeFlags: readonly string[]): void {
+  test(`jest, ${name}: passes, and leaves no handle open`, async () => {
+    // `--detectOpenHandles` would record a stack trace for each promise and timer of the cluster.
+    const teardown = { globalTeardown: './jest-teardown.cjs', forceExit: true };
+    const config = { testMatch: [`**/${name}*.jest.*`], transform: {}, testTimeout: PATIENCE_MS, ...teardown };
+    const args = ['--rootDir', project, '-i', '--config', JSON.stringify(config)];
+    expect(await inProject(process.execPath, [...nodeFlags, own('jest'), ...args])).toMatch(/Test Suites: 2 passed/);
+  });
+}
+
+testJest('commonjs', []);
+// In the gate, vitest and node:test import the package as an ES module.
+onlyInLongRun(() => testJest('module', ['--experimental-vm-modules']));
 
 test('vitest', async () => {
   const test = { include: ['*.vitest.mts'], testTimeout: PATIENCE_MS, hookTimeout: PATIENCE_MS };

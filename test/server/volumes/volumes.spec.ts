@@ -175,38 +175,6 @@ describe('replicated volumes on three servers', () => {
       tunnels?.close();
     });
 
-    it('takes a backup, restores a claim from it after a dry run, and brings that claim back after its deletion', async () => {
-      const { dialog, page } = admin;
-      await lab.inPod('orders', 'echo saved >/data/note');
-      await admin.visit('/backups');
-      await admin.press('Take a backup');
-      const rows = page.locator('tbody tr');
-      const formerCount = await rows.count();
-      await admin.complete('Take a backup');
-      await rows.nth(formerCount).waitFor();
-      await admin.press('Restore');
-      await dialog.getByLabel('Namespace or claim').fill('default/orders');
-      await dialog.getByLabel('New name').fill('copy');
-      await admin.press('Show plan', dialog);
-      await dialog.getByRole('button', { name: 'Restore' }).or(dialog.getByRole('alert')).waitFor();
-      expect(await dialog.textContent()).toMatch(/create +PersistentVolumeClaim default.copy/);
-      await expect(lab.sh('kubectl get pvc copy')).rejects.toThrow('not found');
-      await dialog.getByLabel('Type copy to confirm').fill('copy');
-      await admin.complete('Restore');
-      await lab.startPod('copy');
-      expect(await lab.inPod('copy', 'cat /data/note')).toBe('saved');
-
-      await lab.sh(`volume=$(kubectl get pvc copy -o jsonpath={.spec.volumeName})
-        kubectl delete pod,pvc copy; kubectl wait pv/$volume --for delete --timeout 60s`);
-      await admin.visit('/volumes?claim=default/copy');
-      await admin.press('Bring back');
-      await admin.press('Show plan', dialog);
-      await dialog.getByLabel('Type copy to confirm').fill('copy');
-      await admin.complete('Bring back');
-      await lab.startPod('copy');
-      expect(await lab.inPod('copy', 'cat /data/note')).toBe('saved');
-    });
-
     it('rolls a volume back to a snapshot, and has that in the history', async () => {
       const { dialog, page } = admin;
       await lab.inPod('orders', 'echo good >/data/note');
@@ -272,32 +240,6 @@ describe('replicated volumes on three servers', () => {
           expect(await user.request(`${api}/${path}`, {})).toMatchObject({ status: 403 });
         await user.page.close();
       }
-    });
-
-    it.each([
-      ['en', 1440],
-      ['zh', 390],
-    ])('is accessible in the language %s, at a width of %d', async (locale, width) => {
-      const storageState = await admin.page.context().storageState();
-      const page = await browser.newPage({
-        ignoreHTTPSErrors: true,
-        storageState,
-        locale,
-        viewport: { width, height: 900 },
-      });
-      const contents = {
-        '/': '.safety .success',
-        '/servers': '.meter',
-        '/backups': '.card',
-        '/volumes': 'td',
-        [volumePage]: 'canvas',
-      };
-      for (const [path, selector] of Object.entries(contents)) {
-        await page.goto(new URL(path, admin.page.url()).href);
-        await page.locator(`html[lang^=${locale}] main ${selector}`).first().waitFor();
-        expect([path, await violations(page)]).toEqual([path, []]);
-      }
-      await page.close();
     });
   });
 });

@@ -1,4 +1,3 @@
-/** @needs only-node */
 import { resources as api } from '#api';
 import { createHttpClient, loadKubeconfig } from '#client';
 import { leaseElector } from '#controller';

@@ -1,4 +1,3 @@
-/** @needs only-node */
 import { type Type } from '@nestjs/common';
 import { manifestsOf, startOperator } from '#operator';
 import { Cluster, ExplorationError, resources, type Scenario } from 'nestor/testing';

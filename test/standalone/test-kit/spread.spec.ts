@@ -1,4 +1,3 @@
-/** @needs only-node */
 import { type Deployment, type Node, resources } from '#api';
 import { cordon } from '#client';
 import { type DeepReadonly } from '#machinery';

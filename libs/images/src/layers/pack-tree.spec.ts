@@ -109,7 +109,9 @@ it('writes the size of a file of more than 8 GiB', async () => {
         execFileSync('rm', ['-rf', source, target]);
       }
     });
-    await fc.assert(property, { numRuns: 30, examples: [[deepest], [old]] });
+    // The deepest tree takes many seconds, because the kernel resolves each of its long paths anew.
+    const isLong = process.env.NESTOR_TEST_LONG === 'true';
+    await fc.assert(property, { numRuns: 30, examples: isLong ? [[deepest], [old]] : [[old]] });
   });
 
   (spawnSync('setfattr', ['--version']).status === 0 ? it : it.skip)('keeps POSIX ACLs', async () => {

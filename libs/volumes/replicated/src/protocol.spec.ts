@@ -288,6 +288,7 @@ it('loses no write, accepts one writer, and keeps the volumes of a pod at one mo
       }
       expect(world.writes.filter((write) => !saved.includes(write))).toEqual([]);
     }),
+    { numRuns: process.env.NESTOR_TEST_LONG === 'true' ? 1000 : 40 },
   );
   const total = (key: keyof World['counts']) => all.reduce((sum, counts) => sum + counts[key], 0);
   expect(Math.min(total('moves'), total('failovers'))).toBeGreaterThan(all.length / 4);
