@@ -4,10 +4,10 @@ export const seed = Number(process.env['NESTOR_SEED']);
 /** Whether this is `npm run test:long`: tests repeat more often, and run in every variant. */
 export const isLong = process.env['NESTOR_TEST_LONG'] === 'true';
 
-/** How many of a suite's sequences or minutes this job runs. The runner divides some suites among jobs with different seeds. */
-export function shareOf(total: number): number {
-  return Math.ceil(total / Number(process.env['NESTOR_TEST_SHARES'] ?? 1));
-}
+/** Multiplies the minutes and the sequences of the long tests. Each night has a new seed, so one run can be short. A release uses 4. */
+export const lengthFactor = Number(process.env['NESTOR_TEST_LENGTH'] ?? 1);
+if (!Number.isInteger(lengthFactor) || lengthFactor < 1)
+  throw new Error('NESTOR_TEST_LENGTH must be a whole number above 0');
 
 /** The runtime for suites that work on any real runtime. `npm run test:long` runs them on both. */
 export const podRuntime = process.env['NESTOR_TEST_RUNTIME'] === 'docker' ? 'docker' : 'native';

@@ -9,7 +9,7 @@ export type Level = 'quick' | 'gate' | 'long';
 /** A process that the runner starts: jest with one or more suites, or another program that counts as one test. */
 export interface Job {
   readonly name: string;
-  /** The job's row in the table of costs. Jobs that share a suite's sequences have the same one. */
+  /** The job's row in the table of costs. */
   readonly costName: string;
   readonly work: JestRun | { readonly command: readonly string[] };
   /** How much of the machine the job gets. See `SLOTS` in schedule.ts. */
@@ -21,8 +21,6 @@ export interface Job {
   readonly usesDocker?: boolean;
   /** Whether the job downloads packages. */
   readonly isOnline?: boolean;
-  /** Which of the jobs that share a suite's sequences this is, from 1. */
-  readonly share?: number;
   readonly env?: Readonly<Record<string, string>>;
 }
 

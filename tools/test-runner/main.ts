@@ -6,7 +6,7 @@ import { type Job, root } from './job';
 import { type JobResult, JobRunner } from './job-runner';
 import { HELP, type Options, parseOptions, UsageError } from './options';
 import { PARTS } from './parts';
-import { FRESH_CLONE, leavesQuickSuitesToClone, Planner } from './plan';
+import { FRESH_CLONE, leavesQuickSuitesToClone, Planner, UNIT_TESTS } from './plan';
 import { readReport, writeReport } from './results';
 import { createRunDirectory } from './run-directory';
 import { runJobs } from './schedule';
@@ -22,7 +22,7 @@ export async function main(args: readonly string[]): Promise<number> {
     }
     const seed = process.env['NESTOR_SEED'] ?? String(randomInt(2 ** 31));
     const isSelected = createSelector(options);
-    const jobs = new Planner({ options, seed, costs: CostTable.read(), isSelected }).plan();
+    const jobs = new Planner({ options, costs: CostTable.read(), isSelected }).plan();
     if (options.onlyLists) {
       for (const job of jobs) say(describeJob(job));
       return 0;
@@ -77,10 +77,9 @@ async function runAll(jobs: readonly Job[], options: Options, seed: string): Pro
   return printVerdict(suites, seed);
 }
 
-/** Unit tests have no rows: their jobs are alike, and change with each new suite. */
 function recordCosts(results: readonly JobResult[], { level }: Options): void {
   const rows = results.flatMap(({ job, hasPassed, seconds, cpuSeconds }) => {
-    const hasRow = hasPassed && cpuSeconds !== undefined && job.costName !== 'unit tests';
+    const hasRow = hasPassed && cpuSeconds !== undefined && job.costName !== UNIT_TESTS;
     return hasRow ? [{ level, name: job.costName, seconds, cpuSeconds }] : [];
   });
   CostTable.read().with(rows).write();

@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import { type Level } from './job';
-import { PARTS, selectParts } from './parts';
+import { PARTS } from './parts';
 
 export const HELP = `Usage: node scripts/test.mjs [options] [path pattern …]
 
@@ -8,7 +8,7 @@ Without options, runs the unit tests and the suites that need only Node. Nothing
 
     --all            all suites of the gate
     --long           the long tests
-    --part NAME      one part of either, or all parts whose names begin with this word
+    --part NAME      one part of either, such as gate-2 or long-7
     --changed        only the suites that concern the files and folders in the arguments; by default, what differs from main
     --check          also the linters, each counted as a test
     -t NAME          only the tests whose names match
@@ -19,8 +19,8 @@ Without options, runs the unit tests and the suites that need only Node. Nothing
 
 export interface Options {
   readonly level: Level;
-  /** The parts to run. Undefined for a whole level. */
-  readonly parts?: readonly string[];
+  /** Undefined for a whole level. */
+  readonly part?: string;
   /** Regular expressions for the paths of suites. Empty with `--changed`. */
   readonly patterns: readonly string[];
   /** The arguments of `--changed`. Undefined without that option. */
@@ -42,9 +42,10 @@ export function parseOptions(args: readonly string[]): Options {
   const level = chooseLevel(values);
   if (values['record-costs'] && (level === 'quick' || values.testNamePattern !== undefined))
     throw new UsageError('--record-costs needs --all or --long, and whole suites: leave out -t');
+  if (values.part !== undefined) checkPart(level, values.part);
   return {
     level,
-    parts: values.part === undefined ? undefined : findParts(level, values.part),
+    part: values.part,
     patterns: values.changed ? [] : positionals,
     changed: values.changed ? positionals : undefined,
     testName: values.testNamePattern,
@@ -82,9 +83,8 @@ function chooseLevel({ all, long }: { readonly all: boolean; readonly long: bool
   return all ? 'gate' : 'quick';
 }
 
-function findParts(level: Level, name: string): readonly string[] {
-  const parts = selectParts(PARTS[level], name);
-  if (parts.length > 0) return parts;
+function checkPart(level: Level, name: string): void {
+  if (PARTS[level].includes(name)) return;
   throw new UsageError(
     `"${name}" is no part of these tests.\nParts of --all: ${PARTS.gate.join(', ')}\nParts of --long: ${PARTS.long.join(', ')}`,
   );

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { type Demand, divideGate, estimateSeconds, PARTS } from './parts';
+import { type Demand, divideIntoParts, estimateSeconds, PARTS } from './parts';
 
 const job = (name: string, cpuSeconds: number, more: Partial<Demand> = {}): Demand => ({
   name,
@@ -11,7 +11,7 @@ const job = (name: string, cpuSeconds: number, more: Partial<Demand> = {}): Dema
 });
 
 function estimateParts(jobs: readonly Demand[]): number[] {
-  const parts = divideGate(jobs);
+  const parts = divideIntoParts(jobs, PARTS.gate);
   return PARTS.gate.map((part) => estimateSeconds(jobs.filter(({ name }) => parts.get(name) === part)));
 }
 
@@ -25,9 +25,9 @@ it('gives each job one part, whatever the order in which a machine lists them', 
   fc.assert(
     fc.property(fc.array(costs), (drawn) => {
       const jobs = drawn.map((cost, index) => ({ ...cost, name: `job ${index}` }));
-      const parts = divideGate(jobs);
+      const parts = divideIntoParts(jobs, PARTS.gate);
       for (const { name } of jobs) expect(PARTS.gate).toContain(parts.get(name));
-      expect(divideGate(jobs.toReversed())).toEqual(parts);
+      expect(divideIntoParts(jobs.toReversed(), PARTS.gate)).toEqual(parts);
     }),
   );
 });
@@ -42,4 +42,9 @@ it('makes the parts equally long', () => {
 it('spreads the jobs on Docker, which cannot run beside each other', () => {
   const jobs = Array.from({ length: 8 }, (_, index) => job(`docker ${index}`, 1, { seconds: 50, usesDocker: true }));
   expect(estimateParts(jobs)).toEqual([100, 100, 100, 100]);
+});
+
+it('counts the slots of jobs that mostly wait', () => {
+  const jobs = Array.from({ length: 8 }, (_, index) => job(`waiting ${index}`, 20, { seconds: 100 }));
+  expect(estimateSeconds(jobs)).toBe(200);
 });

@@ -1,10 +1,11 @@
 // Turns the command line and the suites' declarations into jobs.
 import { dirname, join } from 'node:path';
+import { lengthFactor } from '../../test/tools/run-settings';
 import { type Cost, type CostTable } from './costs';
 import { type JestRun, type Job, root } from './job';
 import { findLongVariant, type Need, readNeeds } from './needs';
 import { type Options } from './options';
-import { divideGate, findLongPart, SHARES } from './parts';
+import { type Demand, divideIntoParts, PARTS } from './parts';
 import { countSlots, SLOTS } from './schedule';
 import { listSuites } from './suites';
 
@@ -14,15 +15,15 @@ const FRESH_MACHINE = 'test/install/fresh-machine/run.mjs';
 const LINTERS = ['format', 'layers', 'lint', 'perl', 'types', 'unused'];
 /** The unit suites of a job share their modules. Larger jobs load less code, and smaller ones use more processors. */
 const UNIT_SUITES_PER_JOB = 130;
-/** Suites count upwards from their seed, and two shares must not reach the same one. */
-const SEEDS_PER_SHARE = 1_000_000;
 /** Assumed for a job without a row in the table of costs: it keeps one processor busy for some minutes. */
 const UNKNOWN_COST: Cost = { cpuSeconds: 180, seconds: 180 };
+/** Jobs of unit tests have no rows in the table: they are alike, and change with each new suite. */
+export const UNIT_TESTS = 'unit tests';
+const UNIT_TESTS_COST: Cost = { cpuSeconds: 60, seconds: 60 };
 const SHARED_MODULES = `--runner=${join(root, 'tools/jest/shared-modules-runner.cjs')}`;
 
 export interface PlanInput {
   readonly options: Options;
-  readonly seed: string;
   readonly costs: CostTable;
   /** Whether the patterns, or the changed files, select this suite. */
   readonly isSelected: (path: string) => boolean;
@@ -42,7 +43,7 @@ export class Planner {
   constructor(private readonly input: PlanInput) {
     this.options = input.options;
     this.isLong = this.options.level === 'long';
-    this.limitMs = (this.isLong ? 75 : 30) * 60_000;
+    this.limitMs = (this.isLong ? 75 * lengthFactor : 30) * 60_000;
   }
 
   /** The jobs, in the order in which they should start. */
@@ -50,7 +51,7 @@ export class Planner {
     const suites = [...this.select('e2e'), ...(this.isLong ? this.select('long') : [])];
     const endToEnd = suites.flatMap((path) => this.planSuite(path));
     const unitPaths = leavesQuickSuitesToClone(this.options) ? [] : this.select('unit');
-    return this.keepParts([
+    return this.keepPart([
       ...this.planLinters(),
       ...this.order(endToEnd),
       ...this.planUnitTests(unitPaths),
@@ -64,6 +65,7 @@ export class Planner {
   }
 
   private findCost(costName: string): Cost {
+    if (costName === UNIT_TESTS) return UNIT_TESTS_COST;
     return this.input.costs.find(this.options.level, costName) ?? UNKNOWN_COST;
   }
 
@@ -80,28 +82,27 @@ export class Planner {
     );
   }
 
-  private keepParts(jobs: readonly Job[]): Job[] {
-    const { parts } = this.options;
-    if (parts === undefined) return [...jobs];
-    if (this.isLong) return jobs.filter((job) => parts.includes(findLongPart(job) ?? ''));
-    // Linters are divided as well if they do not run, so that `--check` does not change the part of a suite.
-    const withLinters = this.options.runsLinters ? jobs : [...this.planLinters(LINTERS), ...jobs];
-    const gateParts = divideGate(
-      withLinters.map(({ name, costName, slots, usesDocker = false }) => ({
-        ...this.findCost(costName),
-        name,
-        runsAlone: slots === SLOTS,
-        usesDocker,
-      })),
+  private keepPart(jobs: readonly Job[]): Job[] {
+    const { part, level, runsLinters } = this.options;
+    if (part === undefined) return [...jobs];
+    // The gate's linters are divided as well if they do not run, so that `--check` does not change the part of a suite.
+    const allJobs = runsLinters || this.isLong ? jobs : [...this.planLinters(LINTERS), ...jobs];
+    const parts = divideIntoParts(
+      allJobs.map((job) => this.describeDemand(job)),
+      PARTS[level],
     );
-    return jobs.filter(({ name }) => parts.includes(gateParts.get(name) ?? ''));
+    return jobs.filter(({ name }) => parts.get(name) === part);
   }
 
-  /** The jobs that run an end-to-end suite at the chosen level: none, one, or one for each runtime and share. */
+  describeDemand({ name, costName, slots, usesDocker = false }: Job): Demand {
+    return { ...this.findCost(costName), name, runsAlone: slots === SLOTS, usesDocker };
+  }
+
+  /** The jobs that run an end-to-end suite at the chosen level: none, one, or one for each runtime. */
   private planSuite(path: string): Job[] {
     const needs = readNeeds(join(root, path));
     const isInLevel = needs.has('only-node') ? !leavesQuickSuitesToClone(this.options) : this.options.level !== 'quick';
-    if (!isInLevel) return [];
+    if (!isInLevel || needs.has('only-bench')) return [];
     const isLongSuite = path.endsWith('.long.ts');
     const isVirtual = isLongSuite && path.startsWith('test/virtual/');
     const work: JestRun = {
@@ -121,7 +122,7 @@ export class Planner {
       usesDocker: needs.has('docker'),
       isOnline: needs.has('network') || isVirtual,
     };
-    const jobs = this.leaveOutGate(job, work, needs).flatMap((rest) => this.divideIntoShares(rest));
+    const jobs = this.leaveOutGate(job, work, needs);
     if (!this.isLong || !needs.has('any-runtime')) return jobs;
     const name = `${path} on Docker`;
     const env = { NESTOR_TEST_RUNTIME: 'docker' };
@@ -150,25 +151,12 @@ export class Planner {
     return [{ ...job, work: { ...work, onlyLongTests: canLeaveOutTests && this.options.testName === undefined } }];
   }
 
-  /** Gives each share of a suite a job with its own seed. A suite that is selected by a pattern runs whole, so that a seed repeats it. */
-  private divideIntoShares(job: Job): Job[] {
-    const count = SHARES[job.name] ?? 1;
-    if (count === 1) return [job];
-    if (this.options.patterns.length > 0)
-      return [{ ...job, costName: `${job.name} undivided`, limitMs: count * job.limitMs }];
-    return Array.from({ length: count }, (_, index) => {
-      const seed = (Number(this.input.seed) + index * SEEDS_PER_SHARE) % 2 ** 31;
-      const env = { NESTOR_SEED: String(seed), NESTOR_TEST_SHARES: String(count) };
-      return { ...job, name: `${job.name} with seed ${seed}`, share: index + 1, env };
-    });
-  }
-
   private planUnitTests(paths: readonly string[]): Job[] {
     return Array.from({ length: Math.ceil(paths.length / UNIT_SUITES_PER_JOB) }, (_, index) => {
       const ownPaths = paths.slice(index * UNIT_SUITES_PER_JOB, (index + 1) * UNIT_SUITES_PER_JOB);
       return {
         name: `unit tests from ${dirname(ownPaths[0] ?? '')} (${index + 1})`,
-        costName: 'unit tests',
+        costName: UNIT_TESTS,
         work: { project: 'unit', paths: ownPaths, args: [SHARED_MODULES] },
         slots: 2,
         limitMs: this.limitMs,

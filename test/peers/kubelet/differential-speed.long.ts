@@ -1,4 +1,4 @@
-/** @needs root nats busybox cni kubelet */
+/** @needs root nats busybox cni kubelet only-bench */
 import { once } from 'node:events';
 import http from 'node:http';
 import { createInterface } from 'node:readline';

@@ -12,13 +12,13 @@ import { seededRandom } from '#testing';
 import { createGateway } from '../../../apps/gateway';
 import { apiDigests } from '../../tools/api-digests';
 import { eventually } from '../../tools/eventually';
-import { isLong, seed } from '../../tools/run-settings';
+import { isLong, lengthFactor, seed } from '../../tools/run-settings';
 import { churn } from './churn';
 import { forgetful, type ForgetfulStore } from './forgetful-store';
 import { LossyProxy } from './lossy-proxy';
 import { NatsServer } from './nats-server';
 
-const CHURN_MS = isLong ? 300_000 : 25_000;
+const CHURN_MS = isLong ? 90_000 * lengthFactor : 25_000;
 /** How often the store ends the gateway's watches as compacted, so that informers must list again. */
 const FORGET_MS = isLong ? 20_000 : 10_000;
 /** Over the bus. */

@@ -1,5 +1,5 @@
 /** @needs root faketime */
-import { isLong, seed as runSeed } from '../../tools/run-settings';
+import { isLong, lengthFactor, seed as runSeed } from '../../tools/run-settings';
 import { runChaos } from './chaos';
 import { etcdMembers, nestorMembers } from './member-kind';
 import { faults, nestorFaults } from './nemesis';
@@ -7,7 +7,7 @@ import { faults, nestorFaults } from './nemesis';
 const env = (name: string, otherwise: number): number => Number(process.env[name] ?? otherwise);
 
 /** `npm run chaos -- --help` lists the options. */
-const minutes = env('CHAOS_MINUTES', isLong ? 5 : 0.5);
+const minutes = env('CHAOS_MINUTES', isLong ? 2 * lengthFactor : 0.5);
 const seed = env('CHAOS_SEED', runSeed);
 const sizes = (process.env['CHAOS_MEMBERS'] ?? (isLong ? '3,5' : '3')).split(',').map(Number);
 const isEtcd = process.env['CHAOS_STORE'] === 'etcd';

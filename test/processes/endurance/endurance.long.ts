@@ -1,12 +1,12 @@
 /** @needs nats */
-import { seed as runSeed } from '../../tools/run-settings';
+import { lengthFactor, seed as runSeed } from '../../tools/run-settings';
 import { endureRealTime } from './real-time';
 import { endureSimulated } from './simulated';
 
 const env = (name: string, otherwise: number): number => Number(process.env[name] ?? otherwise);
 
-/** Set by `npm run endurance`. */
-const minutes = env('ENDURANCE_MINUTES', 45);
+/** Set by `npm run endurance`. The growth of a process is judged only if it lives for 24 minutes. */
+const minutes = env('ENDURANCE_MINUTES', 30 + 5 * lengthFactor);
 const seed = env('ENDURANCE_SEED', runSeed);
 const say = (line: string): void =>
   void process.stderr.write(`endurance (seed ${seed}, ${process.uptime().toFixed(0)} s): ${line}\n`);

@@ -6,10 +6,10 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { systemClock } from '#machinery';
 import { openStore } from '#store';
-import { isLong } from '../../tools/run-settings';
+import { isLong, lengthFactor } from '../../tools/run-settings';
 
 const ROOT = path.resolve(__dirname, '../../..');
-const KILLS = isLong ? 200 : 20;
+const KILLS = isLong ? 60 * lengthFactor : 20;
 /** How many keys the writer uses. */
 const KEYS = 500;
 

@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type ClusterStatus } from '../../../apps/server';
 import { eventually } from '../../tools/eventually';
+import { isLong, lengthFactor } from '../../tools/run-settings';
 import { ServersLab, START_MS } from '../servers-lab';
 import { addressHolders, Application, runScript } from './application';
 import { type FaultName, faults } from './faults';
@@ -10,7 +11,8 @@ import { INIT_FLAGS, SERVERS } from './loaded-cluster';
 
 // `npm run bench outage` runs the tests under "figures".
 
-const minutes = Number(process.env['OUTAGE_MINUTES'] ?? 10);
+/** The long tests wait a little longer than the five minutes after which the pods of an unreachable node are evicted. */
+const minutes = Number(process.env['OUTAGE_MINUTES'] ?? (isLong ? 5 + lengthFactor : 10));
 if (!(minutes > 0)) throw new Error('OUTAGE_MINUTES must be a positive number');
 const report = (line: string): void => void process.stdout.write(`bench: ${line}\n`);
 const secondsSince = (start: number, end = performance.now()): string => `${((end - start) / 1000).toFixed(1)} s`;

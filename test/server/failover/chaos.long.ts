@@ -2,13 +2,13 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { Random } from '#testing';
 import { eventually } from '../../tools/eventually';
-import { seed } from '../../tools/run-settings';
+import { lengthFactor, seed } from '../../tools/run-settings';
 import { ServersLab } from '../servers-lab';
 import { expectAgreeingCaches, expectWholeBus } from './consistency';
 import { type FaultName, faults } from './faults';
 import { INIT_FLAGS, LoadedCluster, SERVERS } from './loaded-cluster';
 
-const minutes = Number(process.env['SERVER_CHAOS_MINUTES'] ?? 45);
+const minutes = Number(process.env['SERVER_CHAOS_MINUTES'] ?? 12 * lengthFactor);
 const say = (line: string): void =>
   void process.stderr.write(`servers (seed ${seed}, ${process.uptime().toFixed(0)} s): ${line}\n`);
 

@@ -1,4 +1,4 @@
-/** @needs root nats alone */
+/** @needs root nats only-bench */
 import { resources } from '#api';
 import { ServersLab } from '../servers-lab';
 import { INIT_FLAGS, LoadedCluster, SERVERS } from './loaded-cluster';

@@ -1,4 +1,4 @@
-/** @needs root nats iperf3 wireguard */
+/** @needs root nats iperf3 wireguard only-bench */
 import { runScript } from '../failover/application';
 import { ServersLab, START_MS } from '../servers-lab';
 

@@ -1,4 +1,4 @@
-/** @needs root nats */
+/** @needs root nats only-bench */
 import { eventually } from '../../tools/eventually';
 import { ServersLab, START_MS } from '../servers-lab';
 

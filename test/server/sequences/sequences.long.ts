@@ -1,7 +1,7 @@
 /** @needs root nats btrfs postgres alone */
 import { availableParallelism } from 'node:os';
 import { Semaphore } from '#machinery';
-import { seed, shareOf } from '../../tools/run-settings';
+import { lengthFactor, seed } from '../../tools/run-settings';
 import { describeSequence, drawSequence, type Sequence } from '../../standalone/simulation/steps';
 import { isFeasible, type Outcome, predict, refusable, withShortPauses } from './prediction';
 import { RealCluster } from './real-cluster';
@@ -9,7 +9,7 @@ import { RealRun } from './real-run';
 
 /** `NESTOR_SERVER_SEQUENCE_SEEDS=12,345` repeats the sequences that a failure names. */
 const SEEDS = process.env['NESTOR_SERVER_SEQUENCE_SEEDS']?.split(',').map(Number);
-const COUNT = SEEDS?.length ?? shareOf(Number(process.env['NESTOR_SERVER_SEQUENCES'] ?? 50));
+const COUNT = SEEDS?.length ?? Number(process.env['NESTOR_SERVER_SEQUENCES'] ?? 9 * lengthFactor);
 /** With the start of a cluster and the repairs at the end, a sequence then takes four or five minutes. */
 const MAX_SECONDS = 120;
 

@@ -1,4 +1,4 @@
-/** @needs root nats busybox chromium postgres alone */
+/** @needs root nats busybox chromium postgres only-bench */
 import { writeFileSync } from 'node:fs';
 import { type Browser } from 'playwright-core';
 import { launchBrowser } from '../../tools/browser';

@@ -2,7 +2,7 @@
 import { Random } from '#testing';
 import { eventually } from '../../tools/eventually';
 import { Pebble } from '../../tools/pebble';
-import { isLong, seed } from '../../tools/run-settings';
+import { isLong, lengthFactor, seed } from '../../tools/run-settings';
 import { signInFromLaptop } from '../laptop';
 import { ServersLab, START_MS } from '../servers-lab';
 import { carelessActions, composeScript } from './careless-actions';
@@ -33,7 +33,7 @@ const refusals = [
 /** It is within a team's domain. */
 const dashboard = 'admin.blog.example.com';
 
-jest.setTimeout((isLong ? 6 : 2) * START_MS);
+jest.setTimeout((isLong ? 4 * lengthFactor : 2) * START_MS);
 
 describe('two teams on one server', () => {
   let lab: ServersLab;
@@ -245,7 +245,7 @@ describe('two teams on one server', () => {
     it('accepts or explains whatever the other team deploys', async () => {
       const outcomes = new Set<string>();
       const unexplained: string[] = [];
-      for (const action of carelessActions(seed, isLong ? 60 : 10)) {
+      for (const action of carelessActions(seed, isLong ? 25 * lengthFactor : 10)) {
         const command = lab.start('host2', asMember('blog', action));
         const isRefused = (await command.exitCode) !== 0;
         outcomes.add(isRefused ? 'refused' : 'accepted');

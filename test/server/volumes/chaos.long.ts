@@ -1,10 +1,10 @@
 /** @needs root nats btrfs postgres */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { shareOf } from '../../tools/run-settings';
+import { lengthFactor } from '../../tools/run-settings';
 import { START_MS } from '../servers-lab';
 import { connection, DISK, VolumeLab } from './volume-lab';
 
-const MINUTES = shareOf(Number(process.env['VOLUME_CHAOS_MINUTES'] ?? 60));
+const MINUTES = Number(process.env['VOLUME_CHAOS_MINUTES'] ?? 12 * lengthFactor);
 /** pgbench adds each amount to all three tables in one transaction. */
 const IS_CONSISTENT = `select (select sum(abalance) from pgbench_accounts) = all
   (select sum(tbalance) from pgbench_tellers union all select sum(bbalance) from pgbench_branches)`;

@@ -1,4 +1,4 @@
-/** @needs root nats btrfs postgres alone */
+/** @needs root nats btrfs postgres only-bench */
 import { START_MS } from '../servers-lab';
 import { connection, DISK, VolumeLab } from './volume-lab';
 

@@ -1,7 +1,7 @@
-import { seed, shareOf } from '../../tools/run-settings';
+import { lengthFactor, seed } from '../../tools/run-settings';
 import { readCounts, runSimulation } from './run-command';
 
-const minutes = shareOf(Number(process.env['NESTOR_SIMULATION_MINUTES'] ?? 60));
+const minutes = Number(process.env['NESTOR_SIMULATION_MINUTES'] ?? 12 * lengthFactor);
 
 it(
   `keeps its invariants for ${minutes} minutes of seeds, and repeats the last seed`,

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { CostTable } from '../../../tools/test-runner/costs';
+import { PARTS } from '../../../tools/test-runner/parts';
 import { readReport } from '../../../tools/test-runner/results';
 import { SLOTS } from '../../../tools/test-runner/schedule';
 import { listSuites } from '../../../tools/test-runner/suites';
@@ -109,13 +110,18 @@ it('counts tests of the long run as skipped, which only there is a failure in CI
     status: 0,
     stdout: expect.stringContaining('1 skipped'),
   });
-  expect(runTests(files, ['--long', '--part', 'unit'], { CI: 'true' }).stdout).toContain('1 passed, 1 failed');
+  expect(runTests(files, ['--long', 'libs'], { CI: 'true' }).stdout).toContain('1 passed, 1 failed');
 });
 
-it('gives each share of a long suite its own seed', () => {
-  const suite = `it('notes', () => require('node:fs').appendFileSync('seen', process.env.NESTOR_SEED + '/' + process.env.NESTOR_TEST_SHARES + ' '));`;
-  runTests({ 'test/server/volumes/chaos.long.ts': suite }, ['--long', '--part', 'volumes'], { NESTOR_SEED: '7' });
-  expect(readFileSync(join(project, 'seen'), 'utf8').trim().split(' ').sort()).toEqual(['1000007/2', '7/2']);
+it('puts each long job into exactly one part, and the longest into parts of their own', () => {
+  const names = Array.from({ length: 12 }, (_, index) => `test/suite${index}.long.ts`);
+  const rows = names.map((name, index) => `long ${index < 2 ? '9000 9000' : '10 10'} ${name}`);
+  writeFiles({ ...Object.fromEntries(names.map((name) => [name, ''])), 'test/costs.tsv': costs(...rows) });
+  const listPart = (part: string) =>
+    runTests({}, ['--long', '--list', '--part', part, 'suite']).stdout.match(/^\S+(?=:)/gm);
+  const parts = PARTS.long.map(listPart);
+  expect(parts.slice(0, 2)).toEqual([[names[0]], [names[1]]]);
+  expect(parts.flat().sort()).toEqual(names.toSorted());
 });
 
 it('shares modules between unit suites, but neither spies nor the environment', () => {
@@ -144,6 +150,7 @@ describe('@needs', () => {
   const files = {
     'test/default.spec.ts': '',
     'test/engine.spec.ts': '/**\n * Builds an image.\n * @needs docker\n * @needs alone\n */ isLong;',
+    'test/figures.long.ts': '/** @needs only-bench */',
     'test/install.spec.ts': '/** @needs network */',
     'test/pods.spec.ts': '/** @needs any-runtime */',
     'test/quick.spec.ts': '/** @needs only-node */',
@@ -172,16 +179,16 @@ describe('@needs', () => {
     ]);
   });
 
-  it('repeats a suite for any runtime on Docker in the long run', () => {
-    expect(listJobs('--long', '--part', 'docker')).toEqual([
+  it('repeats a suite for any runtime on Docker in the long run, and leaves out suites without a long variant', () => {
+    expect(listJobs('--long').filter((line) => !line.includes('fresh-machine'))).toEqual([
       `test/engine.spec.ts: slots=${SLOTS} docker`,
       'test/pods.spec.ts on Docker: slots=1 docker',
+      'test/quick.spec.ts: slots=0.5',
     ]);
   });
 
-  it('leaves a suite without a long variant out of the long run, unless its path is given', () => {
-    expect(listJobs('--long', '--part', 'e2e')).toEqual(['test/quick.spec.ts: slots=0.5']);
-    expect(listJobs('--long', 'default')).toEqual(['test/default.spec.ts: slots=1']);
+  it('runs a suite without a long variant if its path is given, but never the suite of a benchmark', () => {
+    expect(listJobs('--long', 'default', 'figures')).toEqual(['test/default.spec.ts: slots=1']);
   });
 
   it('rejects an unknown word, also in a suite of another level', () => {
@@ -205,8 +212,9 @@ describe('@needs', () => {
 it('runs only the long tests of a suite whose other tests are the same as in the gate', () => {
   const suite = `import { onlyInLongRun } from './tools/run-settings';
     it('belongs to the gate', () => { throw new Error('repeated'); }); onlyInLongRun(() => it('is long', () => {}));`;
-  const { stdout } = runTests({ 'test/a.spec.ts': suite }, ['--long', '--part', 'e2e'], { CI: 'true' });
-  expect(stdout).toContain('tests: 1 passed, 0 failed');
+  const files = { 'test/a.spec.ts': suite, 'test/install/fresh-machine/run.mjs': '' };
+  // Each of the two fresh machines counts as a test.
+  expect(runTests(files, ['--long'], { CI: 'true' }).stdout).toContain('tests: 3 passed, 0 failed');
 });
 
 it('counts the processor time of a daemon that a suite starts, records it, and ends the daemon', () => {

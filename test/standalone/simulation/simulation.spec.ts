@@ -1,10 +1,10 @@
-import { isLong, seed } from '../../tools/run-settings';
+import { isLong, lengthFactor, seed } from '../../tools/run-settings';
 import { explain, simulate } from './simulate';
 import { drawSequence } from './steps';
 
-const SEQUENCES = isLong ? 30_000 : 1_000;
+const SEQUENCES = isLong ? 8_000 * lengthFactor : 1_000;
 /** How often each of `EVENTS` must occur. The rarest averages 15 in 1,000 sequences, and varies widely between seeds. */
-const MIN_EVENTS = isLong ? 300 : 2;
+const MIN_EVENTS = isLong ? 80 * lengthFactor : 2;
 const EVENTS = [
   'adoptions',
   'departures',

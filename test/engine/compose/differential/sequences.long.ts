@@ -3,12 +3,12 @@ import { availableParallelism } from 'node:os';
 import { Semaphore } from '#machinery';
 import { Random } from '#testing';
 import { NestorCluster } from '../../../tools/nestor';
-import { seed, shareOf } from '../../../tools/run-settings';
+import { lengthFactor, seed } from '../../../tools/run-settings';
 import { UnprivilegedUser } from '../../../tools/unprivileged-user';
 import { ProjectPair, removeImages } from './project-pair';
 import { drawSettings, drawStep } from './steps';
 
-const SEQUENCES = shareOf(Number(process.env['NESTOR_COMPOSE_SEQUENCES'] ?? 200));
+const SEQUENCES = Number(process.env['NESTOR_COMPOSE_SEQUENCES'] ?? 40 * lengthFactor);
 
 jest.setTimeout(600_000);
 
