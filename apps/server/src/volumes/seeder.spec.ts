@@ -16,6 +16,7 @@ let nodes: string;
 let copies: VolumeCopies;
 let seeder: VolumeSeeder;
 let pass: () => Promise<void>;
+const logger = { warn: jest.fn() };
 const disk = { create: jest.fn(), sync: jest.fn(), save: jest.fn(), path: (...parts: string[]) => parts.join('/') };
 const spec = (change: Partial<VolumeSpec>): VolumeSpec => cluster(change).volumes[0]!.spec;
 
@@ -39,7 +40,12 @@ beforeEach(() => {
   const passes = { each: (_: AbortSignal, work: () => Promise<void>) => work() };
   const pool = { open, require: () => open, passes, requests: { tick: jest.fn() } };
   const lifetime = new Lifetime(silentLogger());
-  seeder = new VolumeSeeder({ directory: { nodes }, self: { name: 'a' } } as never, pool as never, lifetime);
+  seeder = new VolumeSeeder(
+    { directory: { nodes }, self: { name: 'a' } } as never,
+    pool as never,
+    lifetime,
+    logger as never,
+  );
   pass = () =>
     new Promise((resolve) => {
       lifetime.track = resolve;
@@ -119,4 +125,16 @@ it('keeps the files of a migrated claim, and records with them that the claim is
   await seed({ source: { localVolume: 'local' } }, 'replicated-1234');
   expect([copies.isWritable('replicated-1234'), existsSync(files)]).toEqual([true, true]);
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({ size: '1Gi', formerClaims: ['1234'] });
+});
+
+it('warns once if it cannot mark the files of a migrated claim, and marks them when it can', async () => {
+  const file = join(nodes, 'a', 'volume-records', 'pvc-1234');
+  mkdirSync(join(file, '..'), { recursive: true });
+  writeFileSync(file, 'damaged', { mode: 0o600 });
+  await seed({ primary: 'b' }, 'replicated-1234');
+  await pass();
+  expect(logger.warn.mock.calls).toEqual([[{ err: expect.anything() }, expect.stringContaining('replicated-1234')]]);
+  writeFileSync(file, '{}');
+  await pass();
+  expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({ formerClaims: ['1234'] });
 });

@@ -1,14 +1,15 @@
 import { existsSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { measureDirectory, readPrivateFile, removeDirectory, runProgram, writeFileAtomically } from '#host';
 import { errorMessage, systemClock, UserError } from '#machinery';
 import { findLocalVolumes } from '#snapshot';
+import { type Logger } from '#telemetry';
 import { type LocalRecord, withFormerClaim } from '#volumes';
 import { LIVE, migratedPrefix, type VolumeSpec } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
-import { LocalServer } from '../machine/local-server';
+import { LocalServer, LOGGER } from '../machine/local-server';
 import { PoolService } from './pool.service';
 
 /** Before a copy that has failed starts again, unless the claim is expanded. */
@@ -23,11 +24,14 @@ export class VolumeSeeder implements OnApplicationBootstrap {
   private readonly running = new Map<string, Promise<void>>();
   /** The migrated volumes whose old files are marked. */
   private readonly marked = new Set<string>();
+  /** Those whose marking has failed. Each pass tries again, but only the first failure is logged. */
+  private readonly unmarked = new Set<string>();
 
   constructor(
     private readonly local: LocalServer,
     private readonly pool: PoolService,
     private readonly lifetime: Lifetime,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   onApplicationBootstrap(): void {
@@ -52,11 +56,14 @@ export class VolumeSeeder implements OnApplicationBootstrap {
     const { records = {}, specs = new Map<string, VolumeSpec>() } = this.pool.open?.copies ?? {};
     for (const name of [...Object.keys(records), ...specs.keys()]) {
       if (this.marked.has(name) || !name.startsWith(migratedPrefix)) continue;
-      // After a failure, the next pass tries again.
-      await this.markSuperseded(name, `pvc-${name.slice(migratedPrefix.length)}`).then(
-        () => this.marked.add(name),
-        () => undefined,
-      );
+      try {
+        await this.markSuperseded(name, `pvc-${name.slice(migratedPrefix.length)}`);
+        this.marked.add(name);
+      } catch (error) {
+        if (!this.unmarked.has(name))
+          this.logger.warn({ err: error }, `cannot mark the files from which ${name} was migrated as outdated`);
+        this.unmarked.add(name);
+      }
     }
   }
 
