@@ -23,13 +23,17 @@ export interface Demand extends Cost {
 const PROCESSORS = 2;
 const SLOTS = 2 * PROCESSORS;
 
-/** Gives each job, the largest first, to the part that then ends first. Returns the part of each job, by the job's name. */
+/**
+ * Gives each job, the largest first, to the part that then ends first, or among equals to the one with fewer jobs.
+ * @returns the part of each job, by the job's name
+ */
 export function divideIntoParts(jobs: readonly Demand[], partNames: readonly string[]): Map<string, string> {
   const parts = partNames.map((name) => ({ name, jobs: [] as Demand[] }));
   const largestFirst = jobs.toSorted((a, b) => countSlotSeconds(b) - countSlotSeconds(a) || (a.name < b.name ? -1 : 1));
   for (const job of largestFirst) {
     const endWithJob = (part: (typeof parts)[number]): number => estimateSeconds([...part.jobs, job]);
-    parts.reduce((best, part) => (endWithJob(part) < endWithJob(best) ? part : best)).jobs.push(job);
+    const [best] = parts.toSorted((a, b) => endWithJob(a) - endWithJob(b) || a.jobs.length - b.jobs.length);
+    best?.jobs.push(job);
   }
   return new Map(parts.flatMap((part) => part.jobs.map(({ name }) => [name, part.name] as const)));
 }

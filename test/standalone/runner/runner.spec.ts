@@ -121,7 +121,8 @@ it('puts each long job into exactly one part, and the longest into parts of thei
     runTests({}, ['--long', '--list', '--part', part, 'suite']).stdout.match(/^\S+(?=:)/gm);
   const parts = PARTS.long.map(listPart);
   expect(parts.slice(0, 2)).toEqual([[names[0]], [names[1]]]);
-  expect(parts.flat().sort()).toEqual(names.toSorted());
+  expect(parts.flat()).toHaveLength(names.length);
+  expect(parts.flat()).toEqual(expect.arrayContaining(names));
 });
 
 it('shares modules between unit suites, but neither spies nor the environment', () => {
