@@ -1,18 +1,15 @@
 // Starts a cluster with `nestor up`, for benchmarks.
-import { execFile, spawn, spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { readFileSync, rmSync } from 'node:fs';
 import https from 'node:https';
-import { devNull, tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { devNull } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import { Api, until } from './distributed/api.mjs';
 import { residentMegabytes } from './process-usage.mjs';
+import { requireHelper } from './typescript.mjs';
 
-const root = join(dirname(fileURLToPath(import.meta.url)), '../..');
-const nestor = join(root, 'bin/nestor');
+const { NestorCluster } = requireHelper('../tools/nestor.ts');
 
 /** Prints a figure and its ratio to the goal; over 1 is worse. */
 export function report(what, value, goal, unit) {
@@ -21,38 +18,32 @@ export function report(what, value, goal, unit) {
   );
 }
 
-export class Cluster {
-  home = mkdtempSync(join(tmpdir(), 'nestor-bench-'));
-
+/** Runs in the foreground, so that a benchmark can time its start and read its processor time. */
+export class Cluster extends NestorCluster {
   /**
+   * @param flags of `nestor up`
    * @param env additional environment variables
    * @param program the bin/nestor of another version
    */
-  constructor(args, env = {}, program = nestor) {
-    this.program = program;
-    this.args = args;
-    this.env = env;
-    this.#up();
+  constructor(flags, env = {}, program = undefined) {
+    super({ env: { KUBECONFIG: devNull, ...env }, program });
+    this.flags = flags;
+    this.#start();
   }
 
-  #up() {
+  #start() {
+    const { program, args, env } = this.buildCommand(['up', '--port', '0', ...this.flags]);
     this.startedAt = performance.now();
     this.output = '';
-    this.process = spawn(process.execPath, [this.program, 'up', '--data-dir', this.home, '--port', '0', ...this.args], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-      env: { ...process.env, KUBECONFIG: devNull, ...this.env },
-    });
+    this.process = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'], env });
     this.process.stdout.on('data', (chunk) => (this.output += chunk));
   }
 
   /** Runs `nestor down` and `nestor up`, and resolves when the cluster is ready again. */
   async restart() {
     this.agent.destroy();
-    // Not synchronously: `down` waits for the cluster's process, which remains a zombie until this one has seen its exit.
-    await promisify(execFile)(process.execPath, [this.program, 'down', '--data-dir', this.home], {
-      env: { ...process.env, KUBECONFIG: devNull, ...this.env },
-    });
-    this.#up();
+    await this.nestor('down');
+    this.#start();
     await this.ready();
   }
 
@@ -61,7 +52,7 @@ export class Cluster {
       if (this.process.exitCode !== null) throw new Error(`nestor ended:\n${this.output}`);
       await sleep(10);
     }
-    const kubeconfig = readFileSync(join(this.home, 'kubeconfig'), 'utf8');
+    const kubeconfig = readFileSync(this.kubeconfig, 'utf8');
     this.server = parse(kubeconfig).clusters[0].cluster.server;
     this.api = new Api(this.server, kubeconfig);
     this.agent = this.api.agent;
@@ -110,9 +101,7 @@ export class Cluster {
 
   async purge() {
     this.agent?.destroy();
-    spawnSync(process.execPath, [this.program, 'down', '--purge', '--data-dir', this.home], {
-      env: { ...process.env, ...this.env },
-    });
+    await super.purge();
     rmSync(this.home, { recursive: true, force: true });
   }
 }

@@ -40,6 +40,8 @@ export interface NestorOptions {
   readonly user?: UnprivilegedUser;
   /** Command prefix, for example to run it in another namespace. */
   readonly within?: readonly string[];
+  /** The bin/nestor of another version. */
+  readonly program?: string;
 }
 
 interface Result {
@@ -104,11 +106,14 @@ export class NestorCluster {
   }
 
   nestor(...args: string[]): PromiseWithChild<Result> {
-    const [program, ...rest] = [...this.prefix(), process.execPath, nestor, ...args] as [string, ...string[]];
-    return run(program, rest, {
-      env: { ...process.env, ...this.options.user?.environment, ...this.options.env, NESTOR_HOME: this.home },
-      maxBuffer: 64 << 20,
-    });
+    const { program, args: rest, env } = this.buildCommand(args);
+    return run(program, rest, { env, maxBuffer: 64 << 20 });
+  }
+
+  protected buildCommand(args: readonly string[]): { program: string; args: string[]; env: NodeJS.ProcessEnv } {
+    const [program = '', ...rest] = [...this.prefix(), process.execPath, this.options.program ?? nestor, ...args];
+    const env = { ...process.env, ...this.options.user?.environment, ...this.options.env, NESTOR_HOME: this.home };
+    return { program, args: rest, env };
   }
 
   /** Runs kubectl. Resolves with its standard output; rejects with its error message if it fails. */
