@@ -6,6 +6,7 @@
 //   node scripts/prepare.mjs --generate-only   stop after the generated sources
 //   node scripts/prepare.mjs --with-packages   also write dist/packages, and the types of nestor/testing
 //   node scripts/prepare.mjs --exclusive       wait for all test runs, because the caller will replace dist
+//   node scripts/prepare.mjs --only-wait       change nothing, but wait until no other process builds
 //   node scripts/prepare.mjs --package         the same for npm, which has installed the dependencies
 import { spawnSync } from 'node:child_process';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
@@ -116,7 +117,7 @@ async function build() {
   else describeThirdParty(at('dist'), 'nestor', readInputs('bundle', 'page'));
 }
 
-try {
+async function prepare() {
   // Before the lock, which the suites of those runs may need.
   await waitForTestRuns(willChangeDist);
   await lockCheckout();
@@ -124,6 +125,10 @@ try {
   if (!has('--package')) await install({ isLight: has('--light') });
   await Promise.all([generateApi(), generateGrpc()]);
   if (!has('--generate-only')) await build();
+}
+
+try {
+  await (has('--only-wait') ? lockCheckout() : prepare());
 } catch (error) {
   reportFailure(error);
 }
