@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { addCleanup } from './cleanup-file';
 import { kubectlPath, type KubectlVersion } from './kubernetes-clients';
 import { podRuntime } from './run-settings';
 import { type UnprivilegedUser } from './unprivileged-user';
@@ -59,6 +60,8 @@ export class NestorCluster {
   ) {
     const { home, user } = options;
     this.home = home ?? (user === undefined ? mkdtempSync(join(tmpdir(), 'nestor-e2e-')) : join(user.home, 'cluster'));
+    const { program, args } = this.buildCommand(['down', '--purge']);
+    addCleanup({ directory: this.home, command: [program, ...args], env: this.ownVariables() });
   }
 
   get kubeconfig(): string {
@@ -112,8 +115,7 @@ export class NestorCluster {
 
   protected buildCommand(args: readonly string[]): { program: string; args: string[]; env: NodeJS.ProcessEnv } {
     const [program = '', ...rest] = [...this.prefix(), process.execPath, this.options.program ?? nestor, ...args];
-    const env = { ...process.env, ...this.options.user?.environment, ...this.options.env, NESTOR_HOME: this.home };
-    return { program, args: rest, env };
+    return { program, args: rest, env: { ...process.env, ...this.ownVariables() } };
   }
 
   /** Runs kubectl. Resolves with its standard output; rejects with its error message if it fails. */
@@ -135,6 +137,10 @@ export class NestorCluster {
   /** Starts a kubectl command that does not end by itself, such as `logs -f`. The caller must end it. */
   async kubectlStream(...args: string[]): Promise<ChildProcess> {
     return spawn(await kubectlPath(this.version), args, { env: this.environment(), stdio: ['ignore', 'pipe', 'pipe'] });
+  }
+
+  private ownVariables(): NodeJS.ProcessEnv {
+    return { ...this.options.user?.environment, ...this.options.env, NESTOR_HOME: this.home };
   }
 
   private prefix(): string[] {

@@ -201,7 +201,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
     suites: ['e2e/tutorial', 'server/one-server', 'server/three-machines'],
   },
   build: {
-    sources: ['scripts/', 'tools/', 'bin/', 'nest-cli.json'],
+    sources: ['scripts/', 'tools/', 'nest-cli.json', 'tsconfig'],
     suites: ['e2e/bundle', 'e2e/check-layers', 'e2e/nest-cli', 'install/', 'standalone/runner/'],
   },
 };

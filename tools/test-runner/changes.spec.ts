@@ -4,8 +4,8 @@ import { AREAS } from './areas';
 import { findChangedPaths, selectConcerned } from './changes';
 import { CostTable } from './costs';
 import { root } from './job';
-import { UsageError } from './options';
 import { listSuites } from './suites';
+import { UsageError } from './usage-error';
 
 const suites = [...listSuites('e2e'), ...listSuites('long')];
 
@@ -25,6 +25,9 @@ describe('the suites that concern a change', () => {
     ['a file of an area', 'libs/acme/src/gone.ts', [ingressUnit, ingress, links]],
     ['a shared library', 'libs/machinery/src/a.ts', candidates],
     ['all apps', 'apps/', candidates],
+    ['the whole checkout', findChangedPaths([root])[0], candidates],
+    ['the command', 'bin/nestor', candidates],
+    ['a folder with the scripts of the build', 'scripts/', candidates],
     ['the dependencies', 'package-lock.json', candidates],
     ['a suite', 'test/e2e/ingress.spec.ts', [ingress]],
     ['a helper that a suite imports through other files', 'test/engine/network/machine.ts', [volumes]],
@@ -51,7 +54,7 @@ describe('the areas', () => {
     expect(prefixes.filter((prefix) => !suites.some((suite) => suite.startsWith(prefix)))).toEqual([]);
   });
 
-  it('have every suite', () => {
+  it('have every suite; add a new one to its capability in tools/test-runner/areas.ts', () => {
     expect(suites.filter((suite) => !prefixes.some((prefix) => suite.startsWith(prefix)))).toEqual([]);
   });
 });

@@ -4,11 +4,16 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, posix, relative, resolve } from 'node:path';
 import { AREAS } from './areas';
 import { root } from './job';
-import { UsageError } from './options';
 import { listFiles } from './suites';
+import { UsageError } from './usage-error';
 
 /** A change of these files, or of a folder of the product without an area, concerns every suite. */
-const SHARED = /^(apps\/|libs\/|package(-lock)?\.json$|jest\.config\.cjs$|\.swcrc$|tools\/jest\/)/;
+const SHARED = [
+  ...['apps/', 'libs/', 'bin/', 'package.json', 'package-lock.json', 'jest.config.cjs', '.swcrc', 'tools/jest/'],
+  ...['tools/generate-', 'scripts/prepare.mjs', 'scripts/install.mjs', 'scripts/compile.mjs', 'scripts/bundle.mjs'],
+];
+/** Uses each component, so each change of the product concerns it. */
+const MAIN_JOB = 'test/e2e/main-job-auto';
 /** The unit suites here compare the manual with the code, so each change concerns them. */
 const CONSISTENCY_SUITES = 'tools/configuration/';
 
@@ -18,15 +23,22 @@ const CONSISTENCY_SUITES = 'tools/configuration/';
  */
 export function findChangedPaths(given: readonly string[]): string[] {
   if (given.length === 0) {
-    const differing = askGit('diff', '--name-only', '--no-renames', '--merge-base', 'main');
+    const differing = askGit('diff', '--name-only', '--no-renames', '--merge-base', findMainBranch());
     return [...differing, ...askGit('ls-files', '--others', '--exclude-standard')];
   }
   return given.map((path) => {
     // npm runs its scripts in the checkout, and has the user's directory in INIT_CWD.
     const absolute = resolve(process.env['INIT_CWD'] ?? '.', path);
     if (!existsSync(absolute)) throw new UsageError(`--changed: ${absolute} does not exist`);
-    return relative(root, absolute).replaceAll('\\', '/') + (statSync(absolute).isDirectory() ? '/' : '');
+    const inCheckout = relative(root, absolute).replaceAll('\\', '/');
+    return inCheckout !== '' && statSync(absolute).isDirectory() ? `${inCheckout}/` : inCheckout;
   });
+}
+
+/** A checkout in CI often has no local branch of that name. */
+function findMainBranch(): string {
+  const { status } = spawnSync('git', ['rev-parse', '--verify', '--quiet', 'main'], { cwd: root });
+  return status === 0 ? 'main' : 'origin/main';
 }
 
 function askGit(command: string, ...args: readonly string[]): string[] {
@@ -52,8 +64,10 @@ function findConcernedPrefixes(path: string): string[] {
   if (path.startsWith('test/')) return path.endsWith('.ts') ? [] : [path.slice(0, path.lastIndexOf('/') + 1)];
   const areas = Object.values(AREAS).filter(({ sources }) => sources.some((source) => path.startsWith(source)));
   const isProductWithArea = areas.length > 0 && /^(apps|libs)\//.test(path);
-  if (SHARED.test(path) && !isProductWithArea) return [''];
+  const isShared = SHARED.some((shared) => path.startsWith(shared) || shared.startsWith(path));
+  if (isShared && !isProductWithArea) return [''];
   const endToEnd = areas.flatMap(({ suites }) => suites.map((suite) => `test/${suite}`));
+  if (isProductWithArea) endToEnd.push(MAIN_JOB);
   return [CONSISTENCY_SUITES, ...areas.flatMap(({ sources }) => sources), ...endToEnd];
 }
 

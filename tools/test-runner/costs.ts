@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Level, root } from './job';
+import { UsageError } from './usage-error';
 
 export interface Cost {
   /** Processor time, with all processes that the job has started. */
@@ -21,13 +22,14 @@ const ROW = /^(gate|long)\t(\d+)\t(\d+)\t(.+)$/;
 export class CostTable {
   constructor(readonly rows: readonly CostRow[]) {}
 
-  /** @throws Error if a line is malformed */
+  /** @throws UsageError if a line is malformed */
   static read(file = join(root, 'test/costs.tsv')): CostTable {
     const lines = existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split(/\r?\n/).slice(1) : [];
     return new CostTable(
       lines.map((line, index) => {
         const [, level, cpuSeconds, seconds, name] = ROW.exec(line) ?? [];
-        if (name === undefined) throw new Error(`${file}:${index + 2}: expected these columns, with tabs: ${HEADER}`);
+        if (name === undefined)
+          throw new UsageError(`${file}:${index + 2}: expected these columns, with tabs: ${HEADER}`);
         return { level: level as Level, name, cpuSeconds: Number(cpuSeconds), seconds: Number(seconds) };
       }),
     );

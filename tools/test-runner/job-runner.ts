@@ -1,9 +1,10 @@
 // Runs one job, and collects its results.
-import { spawn, spawnSync } from 'node:child_process';
+import { execFile, spawn, spawnSync } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
-import { cpus } from 'node:os';
+import { cpus, devNull } from 'node:os';
 import { join } from 'node:path';
-import { stripVTControlCharacters } from 'node:util';
+import { promisify, stripVTControlCharacters } from 'node:util';
+import { readCleanups } from '../../test/tools/cleanup-file';
 import { type JestRun, type Job, root } from './job';
 import { JobCgroup } from './job-cgroup';
 import { type Options } from './options';
@@ -14,6 +15,7 @@ import { say } from './summary';
 const JEST = join(root, 'node_modules/jest/bin/jest.js');
 /** How long jest may take to exit after its report. */
 const EXIT_MS = 20_000;
+const CLEANUP_LIMIT_MS = 120_000;
 
 /**
  * Runs a command in new network and mount namespaces, so that suites can use the same ports and address ranges at the same time. The
@@ -54,11 +56,15 @@ export interface JobResult {
 export class JobRunner {
   private readonly canIsolate = spawnSync('unshare', [...ISOLATE.slice(1), 'true']).status === 0;
 
-  /** @param directory for the output of the jobs */
+  /**
+   * @param directory for the output of the jobs
+   * @param interruption ends the jobs that run
+   */
   constructor(
     private readonly options: Options,
     private readonly directory: string,
     private readonly environment: NodeJS.ProcessEnv,
+    private readonly interruption: AbortSignal,
   ) {}
 
   /** Prints a line when the job has ended, and its output if it has failed. */
@@ -70,17 +76,34 @@ export class JobRunner {
     const cgroup = JobCgroup.create();
     const start = performance.now();
     const machineCpuBefore = readMachineCpuSeconds();
-    const failure = await this.execute(job, [...(cgroup?.prefix ?? []), ...command], log, report);
+    const failure = await this.execute(job, [...(cgroup?.prefix ?? []), ...command], base, report);
     const seconds = (performance.now() - start) / 1000;
     // The time of the whole machine has that of pods and containers, too.
     const cpuSeconds = job.slots === SLOTS ? readMachineCpuSeconds() - machineCpuBefore : cgroup?.readCpuSeconds();
+    if (report !== undefined && !existsSync(report)) await this.removeClusters(job, `${base}.cleanup`);
     if ((await cgroup?.remove()) === false) say(`${job.name} has left processes that cannot be killed`);
 
     const suites = this.collectSuites(job, report, { seconds, cpuSeconds, failure });
+    if (this.interruption.aborted) return { job, hasPassed: false, seconds, cpuSeconds, suites };
     say(`${failure === undefined ? 'ok  ' : 'FAIL'} ${seconds.toFixed(0).padStart(4)} s  ${job.name}`);
     for (const line of stripVTControlCharacters(readFileSync(log, 'utf8')).trimEnd().split('\n'))
       if (failure !== undefined || line.startsWith('SKIPPED')) say(line);
     return { job, hasPassed: failure === undefined, seconds, cpuSeconds, suites };
+  }
+
+  /** Purges the clusters of a suite that has not come to its end. Their pods and containers are outside of the job's cgroup. */
+  private async removeClusters(job: Job, file: string): Promise<void> {
+    for (const { directory, command, env } of readCleanups(file)) {
+      if (!existsSync(directory)) continue;
+      say(`removing the cluster in ${directory}, which ${job.name} has left`);
+      const [program = '', ...args] = [...this.isolate(job), ...command];
+      const options = { env: { ...this.environment, KUBECONFIG: devNull, ...env }, timeout: CLEANUP_LIMIT_MS };
+      await promisify(execFile)(program, args, options).catch((error: Error) => say(error.message));
+    }
+  }
+
+  private isolate({ network }: Job): readonly string[] {
+    return network === 'isolated' && this.canIsolate ? ISOLATE : [];
   }
 
   private buildJestCommand(
@@ -93,7 +116,7 @@ export class JobRunner {
     const buildsImage = imageScript !== undefined && this.canIsolate;
     return [
       ...(buildsImage ? ['sh', '-ec', BUILD_IMAGE, process.execPath, imageScript, imageLock] : []),
-      ...(job.network === 'isolated' && this.canIsolate ? ISOLATE : []),
+      ...this.isolate(job),
       ...[process.execPath, JEST, '--selectProjects', project, '--runInBand', '--json', `--outputFile=${report}`],
       ...(testName === undefined ? [] : ['-t', testName]),
       ...args,
@@ -101,17 +124,17 @@ export class JobRunner {
     ];
   }
 
-  /** Runs a command with its output in `log`. Resolves with the reason why it failed, or undefined. */
+  /** Runs a command with its output in `<base>.log`. Resolves with the reason why it failed, or undefined. */
   private execute(
     job: Job,
     [program = '', ...args]: readonly string[],
-    log: string,
+    base: string,
     report?: string,
   ): Promise<string | undefined> {
     // Each start of Node takes three times as long if it must parse a system's CAs.
     const certificates = job.isOnline || job.usesDocker ? {} : { NODE_EXTRA_CA_CERTS: undefined };
-    const env = { ...this.environment, ...certificates, ...job.env };
-    const output = openSync(log, 'w');
+    const env = { ...this.environment, ...certificates, ...job.env, NESTOR_TEST_CLEANUP: `${base}.cleanup` };
+    const output = openSync(`${base}.log`, 'w');
     const child = spawn(program, args, { cwd: root, env, stdio: ['ignore', output, output] });
     closeSync(output);
     return new Promise((resolve) => {
@@ -125,6 +148,8 @@ export class JobRunner {
           killReason = 'jest did not exit after its report: a test has left a handle open';
         else if (now - start > job.limitMs) killReason = `not finished after ${job.limitMs / 60_000} minutes`;
         if (killReason !== undefined) child.kill('SIGKILL');
+        // A terminal sends its Ctrl-C to the job as well, but `kill` reaches only the runner.
+        else if (this.interruption.aborted) child.kill('SIGTERM');
       }, 1000);
       const end = (reason: string | undefined): void => {
         clearInterval(watchdog);
@@ -151,8 +176,10 @@ export class JobRunner {
       onlyLongTests: work.onlyLongTests ?? false,
       cpuSeconds,
     });
+    if (suites.length === 0) return [singleResult(name, failure ?? 'no suite has run', seconds, cpuSeconds)];
+    const ofProcess = singleResult(name, failure, 0);
     const hasFailedTests = suites.some(({ failures }) => failures.length > 0);
-    return failure === undefined || hasFailedTests ? suites : [...suites, singleResult(name, failure, seconds)];
+    return failure === undefined || hasFailedTests ? suites : [...suites, ofProcess];
   }
 }
 

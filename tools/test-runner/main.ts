@@ -1,16 +1,21 @@
 import { randomInt } from 'node:crypto';
 import { join, relative } from 'node:path';
 import { findChangedPaths, selectConcerned } from './changes';
-import { CostTable } from './costs';
+import { type Cost, CostTable } from './costs';
 import { type Job, root } from './job';
 import { type JobResult, JobRunner } from './job-runner';
-import { HELP, type Options, parseOptions, UsageError } from './options';
+import { HELP, type Options, parseOptions, readWholeNumber } from './options';
 import { PARTS } from './parts';
 import { FRESH_CLONE, leavesQuickSuitesToClone, Planner, UNIT_TESTS } from './plan';
 import { readReport, writeReport } from './results';
 import { createRunDirectory } from './run-directory';
 import { runJobs } from './schedule';
+import { checkEachSelects, parsePattern } from './selection';
 import { printCosts, printVerdict, say } from './summary';
+import { UsageError } from './usage-error';
+
+/** What a shell reports for a program that Ctrl-C has ended. */
+const INTERRUPTED = 130;
 
 /** Resolves with the exit code. */
 export async function main(args: readonly string[]): Promise<number> {
@@ -20,15 +25,17 @@ export async function main(args: readonly string[]): Promise<number> {
       say(options.wantsHelp ? HELP : JSON.stringify(PARTS[options.level]));
       return 0;
     }
-    const seed = process.env['NESTOR_SEED'] ?? String(randomInt(2 ** 31));
-    const isSelected = createSelector(options);
-    const jobs = new Planner({ options, costs: CostTable.read(), isSelected }).plan();
-    if (options.onlyLists) {
-      for (const job of jobs) say(describeJob(job));
-      return 0;
-    }
-    if (jobs.length === 0) throw new UsageError('No suite is selected.');
-    return (await runAll(jobs, options, seed)) ? 0 : 1;
+    const seed = String(readWholeNumber('NESTOR_SEED', 0) ?? randomInt(2 ** 31));
+    const costs = CostTable.read();
+    const planner = new Planner({ options, costs, isSelected: createSelector(options) });
+    const parts = options.part === undefined && !options.onlyLists ? undefined : planner.assignParts();
+    const jobs = planner.plan().filter(({ name }) => options.part === undefined || parts?.get(name) === options.part);
+    checkEachSelects(options.patterns, jobs, options.level);
+    if (jobs.length === 0)
+      throw new UsageError(options.changed === undefined ? 'No suite is selected.' : 'No change concerns a suite.');
+    if (!options.onlyLists) return await runAll(jobs, options, seed);
+    for (const job of jobs) say(describeJob(job, costs.find(options.level, job.costName), parts?.get(job.name)));
+    return 0;
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     process.stderr.write(`${error.message}\n`);
@@ -38,22 +45,24 @@ export async function main(args: readonly string[]): Promise<number> {
 
 function createSelector({ patterns, changed }: Options): (path: string) => boolean {
   if (changed !== undefined) return selectConcerned(findChangedPaths(changed));
-  return (path) => patterns.length === 0 || patterns.some((pattern) => new RegExp(pattern).test(path));
+  const parsed = patterns.map(parsePattern);
+  return (path) => parsed.length === 0 || parsed.some((pattern) => pattern.test(path));
 }
 
-function describeJob({ name, work, slots, usesDocker, isOnline }: Job): string {
+function describeJob({ name, work, slots, usesDocker, isOnline }: Job, cost?: Cost, part?: string): string {
   const onlyLongTests = 'project' in work && work.onlyLongTests;
   const traits = [usesDocker && 'docker', isOnline && 'network', onlyLongTests && 'only its long tests'];
-  return [`${name}: slots=${slots}`, ...traits.filter(Boolean)].join(' ');
+  const declared = [`${name}: slots=${slots}`, ...traits.filter(Boolean)].join(' ');
+  return [declared, cost && `${cost.cpuSeconds} s of CPU in ${cost.seconds} s`, part].filter(Boolean).join('; ');
 }
 
-/** Resolves with whether all tests have passed. */
-async function runAll(jobs: readonly Job[], options: Options, seed: string): Promise<boolean> {
+/** Resolves with the exit code. */
+async function runAll(jobs: readonly Job[], options: Options, seed: string): Promise<number> {
   const directory = createRunDirectory();
   const cloneReport = join(directory, 'report-of-clone.json');
   const isLong = options.level === 'long';
   const preload = JSON.stringify(join(root, 'tools/jest/optimize-late.cjs'));
-  const runner = new JobRunner(options, directory, {
+  const environment = {
     ...process.env,
     NESTOR_SEED: seed,
     NESTOR_TEST_LONG: String(isLong),
@@ -63,9 +72,11 @@ async function runAll(jobs: readonly Job[], options: Options, seed: string): Pro
     GOGC: '400',
     // Long runs keep V8's defaults, as users have them.
     ...(!isLong && { NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --require=${preload}` }),
-  });
+  };
+  const interruption = watchForInterruption();
+  const runner = new JobRunner(options, directory, environment, interruption);
   say(`NESTOR_SEED=${seed}`);
-  const results = await runJobs(jobs, (job) => runner.run(job), !isLong);
+  const results = await runJobs(jobs, (job) => runner.run(job), !isLong, interruption);
   if (options.recordsCosts) recordCosts(results, options);
 
   const suites = results.flatMap((result) => result.suites);
@@ -73,8 +84,19 @@ async function runAll(jobs: readonly Job[], options: Options, seed: string): Pro
     suites.push(...readReport(cloneReport));
   const report = join(directory, 'report.json');
   writeReport(report, seed, suites);
+  if (interruption.aborted) {
+    say(`interrupted after ${results.filter(({ hasPassed }) => hasPassed).length} of ${jobs.length} jobs had passed`);
+    return INTERRUPTED;
+  }
   printCosts(suites, relative(root, report));
-  return printVerdict(suites, seed);
+  return printVerdict(suites, seed, options.testName) ? 0 : 1;
+}
+
+/** Keeps the process alive after a signal, until it has removed what its jobs leave. npm repeats the signal, so a second one is ignored. */
+function watchForInterruption(): AbortSignal {
+  const controller = new AbortController();
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => controller.abort());
+  return controller.signal;
 }
 
 function recordCosts(results: readonly JobResult[], { level }: Options): void {

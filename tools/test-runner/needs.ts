@@ -1,6 +1,7 @@
 // What a suite declares in the docblock at its top, such as `/** @needs root postgres alone */`. test/README.md explains each word.
 import { readFileSync } from 'node:fs';
 import { isRequirement, type Requirement, REQUIREMENTS } from '../../test/tools/requirements';
+import { UsageError } from './usage-error';
 
 /** The words that only say how to run the suite. All others name a program or a right. */
 const WAYS_TO_RUN = ['only-node', 'only-bench', 'network', 'any-runtime', 'alone', 'alone-when-long'] as const;
@@ -9,14 +10,14 @@ export type Need = Requirement | (typeof WAYS_TO_RUN)[number];
 
 const PRAGMA = /^(?:\/\*\*| \*) @needs\b(.*?)(?:\*\/)?$/gm;
 
-/** The words after `@needs`. @throws Error if a word is unknown */
+/** The words after `@needs`. @throws UsageError if a word is unknown */
 export function readNeeds(file: string): ReadonlySet<Need> {
   const known: readonly string[] = [...WAYS_TO_RUN, ...REQUIREMENTS];
   const pragmas = readFileSync(file, 'utf8').matchAll(PRAGMA);
   const words = [...pragmas].flatMap(([, text = '']) => text.trim().split(/\s+/));
   const unknown = words.find((word) => !known.includes(word));
   if (unknown !== undefined)
-    throw new Error(`${file}: unknown word "${unknown}" after @needs. Use these words: ${known.join(', ')}`);
+    throw new UsageError(`${file}: unknown word "${unknown}" after @needs. Use these words: ${known.join(', ')}`);
   return new Set(words as Need[]);
 }
 

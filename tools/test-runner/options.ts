@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util';
 import { type Level } from './job';
 import { PARTS } from './parts';
+import { UsageError } from './usage-error';
 
 export const HELP = `Usage: node scripts/test.mjs [options] [path pattern …]
 
@@ -12,7 +13,7 @@ Without options, runs the unit tests and the suites that need only Node. Nothing
     --changed        only the suites that concern the files and folders in the arguments; by default, what differs from main
     --check          also the linters, each counted as a test
     -t NAME          only the tests whose names match
-    --list           print the jobs instead of running them
+    --list           print the jobs, with their costs and parts, instead of running them
     --list-parts     print the names of the parts as JSON
     --record-costs   write the costs of the suites that pass to test/costs.tsv
 `;
@@ -33,19 +34,20 @@ export interface Options {
   readonly wantsHelp: boolean;
 }
 
-/** A mistake on the command line. */
-export class UsageError extends Error {}
-
 /** @throws UsageError */
 export function parseOptions(args: readonly string[]): Options {
   const { values, positionals } = splitArguments(args);
   const level = chooseLevel(values);
   if (values['record-costs'] && (level === 'quick' || values.testNamePattern !== undefined))
     throw new UsageError('--record-costs needs --all or --long, and whole suites: leave out -t');
-  if (values.part !== undefined) checkPart(level, values.part);
+  const [part, ...otherParts] = values.part ?? [];
+  if (part !== undefined) checkPart(level, part);
+  const hasSelection = positionals.length > 0 || values.changed || values.testNamePattern !== undefined;
+  if (otherParts.length > 0 || (part !== undefined && hasSelection))
+    throw new UsageError('--part runs one whole part: leave out other parts, paths, --changed and -t');
   return {
     level,
-    part: values.part,
+    part,
     patterns: values.changed ? [] : positionals,
     changed: values.changed ? positionals : undefined,
     testName: values.testNamePattern,
@@ -57,12 +59,20 @@ export function parseOptions(args: readonly string[]): Options {
   };
 }
 
+/** The value of an environment variable, or undefined if it is not set. @throws UsageError */
+export function readWholeNumber(name: string, minimum: number): number | undefined {
+  const text = process.env[name];
+  if (text === undefined) return undefined;
+  if (/^\d+$/.test(text) && Number(text) >= minimum) return Number(text);
+  throw new UsageError(`${name} must be a whole number of at least ${minimum}, not "${text}"`);
+}
+
 function splitArguments(args: readonly string[]) {
   const flag = { type: 'boolean', default: false } as const;
   const options = {
     all: flag,
     long: flag,
-    part: { type: 'string' },
+    part: { type: 'string', multiple: true },
     changed: flag,
     check: flag,
     testNamePattern: { type: 'string', short: 't' },

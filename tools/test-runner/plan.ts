@@ -1,11 +1,10 @@
 // Turns the command line and the suites' declarations into jobs.
 import { dirname, join } from 'node:path';
-import { lengthFactor } from '../../test/tools/run-settings';
 import { type Cost, type CostTable } from './costs';
 import { type JestRun, type Job, root } from './job';
 import { findLongVariant, type Need, readNeeds } from './needs';
-import { type Options } from './options';
-import { type Demand, divideIntoParts, PARTS } from './parts';
+import { type Options, readWholeNumber } from './options';
+import { divideIntoParts, PARTS } from './parts';
 import { countSlots, SLOTS } from './schedule';
 import { listSuites } from './suites';
 
@@ -43,7 +42,7 @@ export class Planner {
   constructor(private readonly input: PlanInput) {
     this.options = input.options;
     this.isLong = this.options.level === 'long';
-    this.limitMs = (this.isLong ? 75 * lengthFactor : 30) * 60_000;
+    this.limitMs = (this.isLong ? 75 * (readWholeNumber('NESTOR_TEST_LENGTH', 1) ?? 1) : 30) * 60_000;
   }
 
   /** The jobs, in the order in which they should start. */
@@ -51,13 +50,33 @@ export class Planner {
     const suites = [...this.select('e2e'), ...(this.isLong ? this.select('long') : [])];
     const endToEnd = suites.flatMap((path) => this.planSuite(path));
     const unitPaths = leavesQuickSuitesToClone(this.options) ? [] : this.select('unit');
-    return this.keepPart([
+    return [
       ...this.planLinters(),
       ...this.order(endToEnd),
       ...this.planUnitTests(unitPaths),
       ...this.planFuzzers(unitPaths),
       ...this.planFreshMachines(),
-    ]);
+    ];
+  }
+
+  /** The part of each job of the whole level, by the job's name. The selection and `--check` do not change it. */
+  assignParts(): Map<string, string> {
+    const { level } = this.options;
+    const options = {
+      ...this.options,
+      patterns: [],
+      changed: undefined,
+      testName: undefined,
+      runsLinters: level === 'gate',
+    };
+    const jobs = new Planner({ ...this.input, options, isSelected: () => true }).plan();
+    const demands = jobs.map(({ name, costName, slots, usesDocker = false }) => ({
+      ...this.findCost(costName),
+      name,
+      runsAlone: slots === SLOTS,
+      usesDocker,
+    }));
+    return divideIntoParts(demands, PARTS[level]);
   }
 
   private select(project: JestRun['project']): string[] {
@@ -80,22 +99,6 @@ export class Planner {
         Number(b.usesDocker ?? false) - Number(a.usesDocker ?? false) ||
         this.findCost(b.costName).seconds - this.findCost(a.costName).seconds,
     );
-  }
-
-  private keepPart(jobs: readonly Job[]): Job[] {
-    const { part, level, runsLinters } = this.options;
-    if (part === undefined) return [...jobs];
-    // The gate's linters are divided as well if they do not run, so that `--check` does not change the part of a suite.
-    const allJobs = runsLinters || this.isLong ? jobs : [...this.planLinters(LINTERS), ...jobs];
-    const parts = divideIntoParts(
-      allJobs.map((job) => this.describeDemand(job)),
-      PARTS[level],
-    );
-    return jobs.filter(({ name }) => parts.get(name) === part);
-  }
-
-  describeDemand({ name, costName, slots, usesDocker = false }: Job): Demand {
-    return { ...this.findCost(costName), name, runsAlone: slots === SLOTS, usesDocker };
   }
 
   /** The jobs that run an end-to-end suite at the chosen level: none, one, or one for each runtime. */
@@ -184,8 +187,8 @@ export class Planner {
   }
 
   /** Delays cannot fail a linter, so linters use only the processor time that the tests leave. */
-  private planLinters(linters = this.options.runsLinters ? LINTERS : []): Job[] {
-    return linters.map((linter) => ({
+  private planLinters(): Job[] {
+    return (this.options.runsLinters ? LINTERS : []).map((linter) => ({
       name: `check:${linter}`,
       costName: `check:${linter}`,
       work: { command: ['nice', '-n', '19', 'npm', 'run', '--silent', `check:${linter}`] },

@@ -28,15 +28,18 @@ export function countSlots({ cpuSeconds, seconds }: Cost): number {
  * Starts the jobs in order, as slots become free, and resolves with their results. A job that waits for a lock or for more slots lets later
  * ones pass.
  * @param usesSpareSlots false for long runs, whose fault tests assume that their processes get time
+ * @param interruption no job starts after it
  */
 export async function runJobs<Result>(
   jobs: readonly Job[],
   run: (job: Job) => Promise<Result>,
   usesSpareSlots: boolean,
+  interruption: AbortSignal,
 ): Promise<Result[]> {
   const waiting = new Set(jobs);
   const running = new Map<Job, Promise<void>>();
   const results: Result[] = [];
+  interruption.addEventListener('abort', () => waiting.clear());
 
   async function runAndRelease(job: Job, lock: MachineLock): Promise<void> {
     results.push(await run(job));

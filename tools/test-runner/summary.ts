@@ -17,14 +17,17 @@ export function printCosts(suites: readonly SuiteResult[], report: string): void
   const column = (seconds: number | undefined): string =>
     (seconds === undefined ? '-' : `${seconds.toFixed(0)} s`).padStart(8);
   say(`\nThe dearest suites (all of them are in ${report}):\nCPU time duration`);
-  for (const { path, seconds, cpuSeconds } of sortDearestFirst(suites).slice(0, DEAREST))
+  for (const { path, seconds, cpuSeconds } of sortDearestFirst(suites.filter((suite) => suite.seconds > 0)).slice(
+    0,
+    DEAREST,
+  ))
     say(`${column(cpuSeconds)} ${column(seconds)}  ${path}`);
   if (suites.every(({ cpuSeconds }) => cpuSeconds === undefined))
     say('CPU times are measured only on Linux, by a user who may create cgroups.');
 }
 
-/** Returns whether all tests passed. */
-export function printVerdict(suites: readonly SuiteResult[], seed: string): boolean {
+/** Returns whether all tests passed. @param testName of `-t` */
+export function printVerdict(suites: readonly SuiteResult[], seed: string, testName: string | undefined): boolean {
   const count = (field: 'passed' | 'skipped' | 'long'): number => suites.reduce((sum, suite) => sum + suite[field], 0);
   const failures = suites.flatMap((suite) => suite.failures);
   const passed = count('passed');
@@ -35,11 +38,16 @@ export function printVerdict(suites: readonly SuiteResult[], seed: string): bool
   for (const { name, message } of failures) say(`failed: ${name}: ${essence(message)}`);
   // In a suite whose tests build on each other, the later failures only follow from it.
   if (failures.length > 1) say(`the first failure: ${essence(failures[0]?.message ?? '')}`);
-  if (process.env['CI'] && skipped > 0) {
-    say(`${skipped} tests were skipped, which is a failure in CI`);
-    failed += skipped;
+  if (testName !== undefined) {
+    if (passed + failed === 0) say(`No test that can run here has a name that matches "${testName}".`);
+    if (skipped > 0) say(`${skipped} skipped: by -t, or as a line with SKIPPED above says`);
+  } else if (skipped > 0) {
+    say(`${skipped} skipped: by .skip or .only, or as a line with SKIPPED above says`);
+    if (process.env['CI']) {
+      say('In CI, a skipped test counts as failed.');
+      failed += skipped;
+    }
   }
-  if (skipped > 0) say(`${skipped} skipped: this machine lacks what they need (see SKIPPED above)`);
   if (count('long') > 0) say(`${count('long')} skipped: only npm run test:long runs them`);
   say(`NESTOR_SEED=${seed} repeats the random choices of this run`);
   say(`tests: ${passed} passed, ${failed} failed`);

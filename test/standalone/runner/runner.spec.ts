@@ -30,6 +30,11 @@ function writeFiles(files: Record<string, string>): void {
   }
 }
 
+/** A process that nobody has reaped yet has an empty command line. */
+function isRunning(pid: number): boolean {
+  return existsSync(`/proc/${pid}`) && readFileSync(`/proc/${pid}/cmdline`, 'utf8') !== '';
+}
+
 /** A table of costs. The rows have spaces instead of tabs. */
 const costs = (...rows: string[]): string => ['header', ...rows].join('\n').replaceAll(' ', '\t');
 
@@ -118,7 +123,7 @@ it('puts each long job into exactly one part, and the longest into parts of thei
   const rows = names.map((name, index) => `long ${index < 2 ? '9000 9000' : '10 10'} ${name}`);
   writeFiles({ ...Object.fromEntries(names.map((name) => [name, ''])), 'test/costs.tsv': costs(...rows) });
   const listPart = (part: string) =>
-    runTests({}, ['--long', '--list', '--part', part, 'suite']).stdout.match(/^\S+(?=:)/gm);
+    runTests({}, ['--long', '--list', '--part', part]).stdout.match(/^test\/suite\S+(?=:)/gm) ?? [];
   const parts = PARTS.long.map(listPart);
   expect(parts.slice(0, 2)).toEqual([[names[0]], [names[1]]]);
   expect(parts.flat()).toHaveLength(names.length);
@@ -164,7 +169,8 @@ describe('@needs', () => {
   const listJobs = (...args: string[]): string[] =>
     runTests(files, ['--list', ...args])
       .stdout.trimEnd()
-      .split('\n');
+      .split('\n')
+      .map((line) => line.replace(/;.*/, ''));
 
   it('gives `npm test` the suites that need only Node', () => {
     expect(listJobs()).toEqual(['test/quick.spec.ts: slots=0.5']);
@@ -188,13 +194,36 @@ describe('@needs', () => {
     ]);
   });
 
-  it('runs a suite without a long variant if its path is given, but never the suite of a benchmark', () => {
-    expect(listJobs('--long', 'default', 'figures')).toEqual(['test/default.spec.ts: slots=1']);
+  it('runs a suite without a long variant if its path is given', () => {
+    expect(listJobs('--long', 'default')).toEqual(['test/default.spec.ts: slots=1']);
+  });
+
+  it('lists the cost and the part of a suite that is given as a file', () => {
+    const { stdout } = runTests(files, ['--all', '--list', './test/pods.spec.ts'], { INIT_CWD: project });
+    const [, part] = /^test\/pods.spec.ts: slots=1; 50 s of CPU in 100 s; (gate-\d)\n$/.exec(stdout) ?? [];
+    expect(listJobs('--all', '--part', part)).toContain('test/pods.spec.ts: slots=1');
+  });
+
+  it.each([
+    [['--all', 'default', 'defualt'], {}, 'No suite matches "defualt"'],
+    [['quick', 'default'], {}, 'test/default.spec.ts, which only npm run test:all runs'],
+    [['--long', 'default', 'figures'], {}, 'test/figures.long.ts, which only npm run bench runs'],
+    [['--all', '('], {}, 'Invalid regular expression'],
+    [['--all', '--part', 'gate-1', 'default'], {}, '--part runs one whole part'],
+    [['--all', '--part', 'gate-1', '--part', 'gate-2'], {}, '--part runs one whole part'],
+    [[], { NESTOR_SEED: '1.5' }, 'NESTOR_SEED must be a whole number'],
+    [['--long'], { NESTOR_TEST_LENGTH: '0' }, 'NESTOR_TEST_LENGTH must be a whole number'],
+  ])('runs nothing for %j with %j', (args, env, message) => {
+    expect(runTests(files, args, env)).toMatchObject({
+      status: 2,
+      stdout: '',
+      stderr: expect.stringContaining(message),
+    });
   });
 
   it('rejects an unknown word, also in a suite of another level', () => {
     expect(runTests({ 'test/a.spec.ts': '/** @needs dokcer */' })).toMatchObject({
-      status: 1,
+      status: 2,
       stderr: expect.stringContaining('test/a.spec.ts: unknown word "dokcer" after @needs'),
     });
   });
@@ -233,9 +262,34 @@ it('counts the processor time of a daemon that a suite starts, records it, and e
   const table = CostTable.read(join(project, 'test/costs.tsv'));
   expect(table.find('gate', 'test/dear.spec.ts')?.cpuSeconds).toBeGreaterThan(6);
   expect(table.find('long', 'test/dear.spec.ts')).toMatchObject({ cpuSeconds: 7, seconds: 8 });
-  const commandLine = `/proc/${readFileSync(join(project, 'daemon'), 'utf8')}/cmdline`;
-  // A process that nobody has reaped yet has an empty command line.
-  expect(existsSync(commandLine) ? readFileSync(commandLine, 'utf8') : '').toBe('');
+  expect(isRunning(Number(readFileSync(join(project, 'daemon'), 'utf8')))).toBe(false);
+});
+
+it('says that no test has the name of -t', () => {
+  const { status, stdout } = runTests({ 'libs/a.spec.ts': `it('runs', () => {});` }, ['-t', 'walks']);
+  expect([status, stdout]).toEqual([1, expect.stringContaining('has a name that matches "walks"')]);
+});
+
+it('removes the clusters and daemons of a suite when it is interrupted, and starts no other suite', async () => {
+  const home = join(project, 'home');
+  const program = join(root, 'bin/nestor');
+  writeFiles({
+    'test/a.spec.ts': `/** @needs alone */\nimport { NestorCluster } from './tools/nestor';
+      it('hangs', async () => {
+        await new NestorCluster({ runtime: 'fake', ...${JSON.stringify({ home, program })} }).up();
+        const daemon = require('node:child_process').spawn('sleep', ['600'], { detached: true });
+        require('node:fs').writeFileSync('daemon', String(daemon.pid));
+        await new Promise(() => {});
+      });`,
+    'test/b.spec.ts': `it('is later', () => require('node:fs').writeFileSync('later', ''));`,
+  });
+  const run = promisify(execFile)(process.execPath, ['scripts/test.mjs', '--all', 'spec'], { cwd: project });
+  await eventually(() => expect(existsSync(join(project, 'daemon'))).toBe(true), 60_000);
+  const pids = [join(project, 'daemon'), join(home, 'nestor.pid')].map((file) => Number(readFileSync(file, 'utf8')));
+  run.child.kill('SIGINT');
+  await expect(run).rejects.toMatchObject({ code: 130, stdout: expect.stringContaining('interrupted after 0 of 2') });
+  expect(pids.filter(isRunning)).toEqual([]);
+  expect([home, join(project, 'later')].filter(existsSync)).toEqual([]);
 });
 
 describe('two runs in one checkout', () => {
