@@ -2,8 +2,10 @@
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 
 export interface Cleanup {
-  /** Nothing is to be done unless this exists. */
+  /** The data directory. The command runs only if it exists. */
   readonly directory: string;
+  /** Has kubectl's cache. */
+  readonly cacheDirectory: string;
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
 }

@@ -61,7 +61,12 @@ export class NestorCluster {
     const { home, user } = options;
     this.home = home ?? (user === undefined ? mkdtempSync(join(tmpdir(), 'nestor-e2e-')) : join(user.home, 'cluster'));
     const { program, args } = this.buildCommand(['down', '--purge']);
-    addCleanup({ directory: this.home, command: [program, ...args], env: this.ownVariables() });
+    addCleanup({
+      directory: this.home,
+      cacheDirectory: this.userHome,
+      command: [program, ...args],
+      env: this.ownVariables(),
+    });
   }
 
   get kubeconfig(): string {

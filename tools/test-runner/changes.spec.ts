@@ -25,7 +25,7 @@ describe('the suites that concern a change', () => {
     ['a file of an area', 'libs/acme/src/gone.ts', [ingressUnit, ingress, links]],
     ['a shared library', 'libs/machinery/src/a.ts', candidates],
     ['all apps', 'apps/', candidates],
-    ['the whole checkout', findChangedPaths([root])[0], candidates],
+    ['the whole checkout', findChangedPaths([root])[0]!, candidates],
     ['the command', 'bin/nestor', candidates],
     ['a folder with the scripts of the build', 'scripts/', candidates],
     ['the dependencies', 'package-lock.json', candidates],
@@ -65,6 +65,11 @@ describe('test/costs.tsv', () => {
   it('has a row for each suite of the gate; npm run test:all -- --record-costs <suite> adds one', () => {
     const recorded = rows.filter(({ level }) => level === 'gate').map(({ name }) => name);
     expect(suites.filter((suite) => suite.endsWith('.spec.ts') && !recorded.includes(suite))).toEqual([]);
+  });
+
+  it('has no job twice, as a merge may leave it', () => {
+    const keys = rows.map(({ level, name }) => `${level} ${name}`);
+    expect(keys.filter((key, index) => keys.indexOf(key) !== index)).toEqual([]);
   });
 
   it('has no row for a suite that is gone', () => {

@@ -31,6 +31,7 @@ export function findChangedPaths(given: readonly string[]): string[] {
     const absolute = resolve(process.env['INIT_CWD'] ?? '.', path);
     if (!existsSync(absolute)) throw new UsageError(`--changed: ${absolute} does not exist`);
     const inCheckout = relative(root, absolute).replaceAll('\\', '/');
+    if (inCheckout.startsWith('..')) throw new UsageError(`--changed: ${absolute} is outside of the checkout`);
     return inCheckout !== '' && statSync(absolute).isDirectory() ? `${inCheckout}/` : inCheckout;
   });
 }

@@ -1,10 +1,10 @@
 // Runs one job, and collects its results.
-import { execFile, spawn, spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
-import { cpus, devNull } from 'node:os';
+import { cpus } from 'node:os';
 import { join } from 'node:path';
-import { promisify, stripVTControlCharacters } from 'node:util';
-import { readCleanups } from '../../test/tools/cleanup-file';
+import { stripVTControlCharacters } from 'node:util';
+import { removeClusters } from './clean-up';
 import { type JestRun, type Job, root } from './job';
 import { JobCgroup } from './job-cgroup';
 import { type Options } from './options';
@@ -15,7 +15,6 @@ import { say } from './summary';
 const JEST = join(root, 'node_modules/jest/bin/jest.js');
 /** How long jest may take to exit after its report. */
 const EXIT_MS = 20_000;
-const CLEANUP_LIMIT_MS = 120_000;
 
 /**
  * Runs a command in new network and mount namespaces, so that suites can use the same ports and address ranges at the same time. The
@@ -80,7 +79,7 @@ export class JobRunner {
     const seconds = (performance.now() - start) / 1000;
     // The time of the whole machine has that of pods and containers, too.
     const cpuSeconds = job.slots === SLOTS ? readMachineCpuSeconds() - machineCpuBefore : cgroup?.readCpuSeconds();
-    if (report !== undefined && !existsSync(report)) await this.removeClusters(job, `${base}.cleanup`);
+    if (report !== undefined && !existsSync(report)) await removeClusters(`${base}.cleanup`, this.isolate(job));
     if ((await cgroup?.remove()) === false) say(`${job.name} has left processes that cannot be killed`);
 
     const suites = this.collectSuites(job, report, { seconds, cpuSeconds, failure });
@@ -89,17 +88,6 @@ export class JobRunner {
     for (const line of stripVTControlCharacters(readFileSync(log, 'utf8')).trimEnd().split('\n'))
       if (failure !== undefined || line.startsWith('SKIPPED')) say(line);
     return { job, hasPassed: failure === undefined, seconds, cpuSeconds, suites };
-  }
-
-  /** Purges the clusters of a suite that has not come to its end. Their pods and containers are outside of the job's cgroup. */
-  private async removeClusters(job: Job, file: string): Promise<void> {
-    for (const { directory, command, env } of readCleanups(file)) {
-      if (!existsSync(directory)) continue;
-      say(`removing the cluster in ${directory}, which ${job.name} has left`);
-      const [program = '', ...args] = [...this.isolate(job), ...command];
-      const options = { env: { ...this.environment, KUBECONFIG: devNull, ...env }, timeout: CLEANUP_LIMIT_MS };
-      await promisify(execFile)(program, args, options).catch((error: Error) => say(error.message));
-    }
   }
 
   private isolate({ network }: Job): readonly string[] {

@@ -10,7 +10,7 @@ import { FRESH_CLONE, leavesQuickSuitesToClone, Planner, UNIT_TESTS } from './pl
 import { readReport, writeReport } from './results';
 import { createRunDirectory } from './run-directory';
 import { runJobs } from './schedule';
-import { checkEachSelects, parsePattern } from './selection';
+import { checkEachSelects, parseExpression, parsePattern } from './selection';
 import { printCosts, printVerdict, say } from './summary';
 import { UsageError } from './usage-error';
 
@@ -30,6 +30,7 @@ export async function main(args: readonly string[]): Promise<number> {
     const planner = new Planner({ options, costs, isSelected: createSelector(options) });
     const parts = options.part === undefined && !options.onlyLists ? undefined : planner.assignParts();
     const jobs = planner.plan().filter(({ name }) => options.part === undefined || parts?.get(name) === options.part);
+    if (options.testName !== undefined) parseExpression(options.testName);
     checkEachSelects(options.patterns, jobs, options.level);
     if (jobs.length === 0)
       throw new UsageError(options.changed === undefined ? 'No suite is selected.' : 'No change concerns a suite.');
@@ -95,7 +96,9 @@ async function runAll(jobs: readonly Job[], options: Options, seed: string): Pro
 /** Keeps the process alive after a signal, until it has removed what its jobs leave. npm repeats the signal, so a second one is ignored. */
 function watchForInterruption(): AbortSignal {
   const controller = new AbortController();
-  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => controller.abort());
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => controller.abort());
+  // The terminal has been closed, or the reader of a pipe has ended. Ctrl-C ends such a reader, too.
+  process.stdout.on('error', () => controller.abort());
   return controller.signal;
 }
 

@@ -14,14 +14,19 @@ import { UsageError } from './usage-error';
 export function parsePattern(argument: string): RegExp {
   // npm runs its scripts in the checkout, and has the user's directory in INIT_CWD.
   const file = resolve(process.env['INIT_CWD'] ?? '.', argument);
-  if ((isAbsolute(argument) || /^\.\.?[\\/]/.test(argument)) && existsSync(file)) {
+  if ((isAbsolute(argument) || /^\.\.?([\\/]|$)/.test(argument)) && existsSync(file)) {
     const path = relative(root, file).replaceAll('\\', '/');
     return new RegExp(path === '' ? '' : `^${path.replace(/[^\w/]/g, String.raw`\$&`)}(/|$)`);
   }
+  return parseExpression(argument);
+}
+
+/** @throws UsageError */
+export function parseExpression(argument: string): RegExp {
   try {
     return new RegExp(argument);
   } catch (error) {
-    throw new UsageError(`${(error as Error).message}. Write ./ before a path that is not a regular expression.`);
+    throw new UsageError(`${(error as Error).message}. Put a backslash before a special character.`);
   }
 }
 

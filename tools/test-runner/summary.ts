@@ -40,7 +40,7 @@ export function printVerdict(suites: readonly SuiteResult[], seed: string, testN
   if (failures.length > 1) say(`the first failure: ${essence(failures[0]?.message ?? '')}`);
   if (testName !== undefined) {
     if (passed + failed === 0) say(`No test that can run here has a name that matches "${testName}".`);
-    if (skipped > 0) say(`${skipped} skipped: by -t, or as a line with SKIPPED above says`);
+    if (skipped > 0) say(`${skipped} skipped: by -t, .skip or .only, or as a line with SKIPPED above says`);
   } else if (skipped > 0) {
     say(`${skipped} skipped: by .skip or .only, or as a line with SKIPPED above says`);
     if (process.env['CI']) {

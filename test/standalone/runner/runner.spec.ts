@@ -200,7 +200,7 @@ describe('@needs', () => {
 
   it('lists the cost and the part of a suite that is given as a file', () => {
     const { stdout } = runTests(files, ['--all', '--list', './test/pods.spec.ts'], { INIT_CWD: project });
-    const [, part] = /^test\/pods.spec.ts: slots=1; 50 s of CPU in 100 s; (gate-\d)\n$/.exec(stdout) ?? [];
+    const [, part = ''] = /^test\/pods.spec.ts: slots=1; 50 s of CPU in 100 s; (gate-\d)\n$/.exec(stdout) ?? [];
     expect(listJobs('--all', '--part', part)).toContain('test/pods.spec.ts: slots=1');
   });
 
@@ -208,6 +208,7 @@ describe('@needs', () => {
     [['--all', 'default', 'defualt'], {}, 'No suite matches "defualt"'],
     [['quick', 'default'], {}, 'test/default.spec.ts, which only npm run test:all runs'],
     [['--long', 'default', 'figures'], {}, 'test/figures.long.ts, which only npm run bench runs'],
+    [['-t', '('], {}, 'Invalid regular expression'],
     [['--all', '('], {}, 'Invalid regular expression'],
     [['--all', '--part', 'gate-1', 'default'], {}, '--part runs one whole part'],
     [['--all', '--part', 'gate-1', '--part', 'gate-2'], {}, '--part runs one whole part'],
