@@ -15,7 +15,7 @@ import { install } from './install.mjs';
 import { bundleInBackground, pendingFile, waitForBundle } from './pending-bundle.mjs';
 import { digest, files, isDone, once, reportFailure, root, run } from './steps.mjs';
 import { describeThirdParty, readInputs } from './third-party.mjs';
-import { lockCheckout, waitForTestRuns } from './turns.mjs';
+import { lockCheckout, waitForBuild, waitForTestRuns } from './turns.mjs';
 
 const has = (flag) => process.argv.includes(flag);
 const at = (path) => join(root, path);
@@ -128,7 +128,7 @@ async function prepare() {
 }
 
 try {
-  await (has('--only-wait') ? lockCheckout() : prepare());
+  await (has('--only-wait') ? waitForBuild() : prepare());
 } catch (error) {
   reportFailure(error);
 }

@@ -26,6 +26,15 @@ export async function lockCheckout() {
   process.once('exit', () => rmSync(lockFile, { force: true }));
 }
 
+/**
+ * Resolves when no process installs or builds in this checkout. It writes nothing, so it also works on a full disk.
+ * @returns {Promise<void>}
+ */
+export async function waitForBuild() {
+  if (isLockHeld()) process.stderr.write(`nestor: waiting for a build, whose process ID is in ${lockFile} …\n`);
+  while (isLockHeld()) await wait(100);
+}
+
 /** @returns {boolean} */
 function tryToLock() {
   try {
@@ -34,15 +43,20 @@ function tryToLock() {
   } catch (error) {
     if (error.code !== 'EEXIST') throw error;
   }
+  if (isLockHeld() === false) rmSync(lockFile, { force: true });
+  return false;
+}
+
+/** @returns {boolean | undefined} false if the lock's process has ended, and undefined if there is no lock file */
+function isLockHeld() {
   try {
     const pid = Number(readFileSync(lockFile, 'utf8'));
     const ageMs = Date.now() - statSync(lockFile).mtimeMs;
-    const isHeld = pid === 0 ? ageMs < EMPTY_LOCK_LIMIT_MS : ageMs < BUILD_LIMIT_MS && isRunning(pid);
-    if (!isHeld) rmSync(lockFile);
+    return pid === 0 ? ageMs < EMPTY_LOCK_LIMIT_MS : ageMs < BUILD_LIMIT_MS && isRunning(pid);
   } catch (error) {
     if (error.code !== 'ENOENT') throw error;
+    return undefined;
   }
-  return false;
 }
 
 /**

@@ -23,7 +23,10 @@ export async function removeClusters(file: string, prefix: readonly string[]): P
       detached: true,
       timeout: LIMIT_MS,
     });
-    const [errors] = await Promise.all([text(purge.stderr), once(purge, 'exit')]);
+    // A purge that cannot start must not keep the runner from ending the job's other processes.
+    const [errors] = await Promise.all([text(purge.stderr), once(purge, 'exit')]).catch((error: Error) => [
+      `${error.message}\n`,
+    ]);
     if (purge.exitCode !== 0) say(`${errors}That has failed. Try: bin/nestor down --purge --data-dir ${directory}`);
   }
 }
