@@ -112,7 +112,10 @@ export class JobRunner {
     ];
   }
 
-  /** Runs a command with its output in `<base>.log`. Resolves with the reason why it failed, or undefined. */
+  /**
+   * Resolves with the reason why the command has failed, or with undefined if it has succeeded.
+   * @param base the path of the job's files without an extension; the output goes to `<base>.log`
+   */
   private execute(
     job: Job,
     [program = '', ...args]: readonly string[],

@@ -9,7 +9,7 @@ export type Level = 'quick' | 'gate' | 'long';
 /** A process that the runner starts: jest with one or more suites, or another program that counts as one test. */
 export interface Job {
   readonly name: string;
-  /** The job's row in the table of costs. */
+  /** The name under which test/costs.tsv has the job's cost. */
   readonly costName: string;
   readonly work: JestRun | { readonly command: readonly string[] };
   /** How much of the machine the job gets. See `SLOTS` in schedule.ts. */

@@ -14,7 +14,7 @@ import { checkEachSelects, parseExpression, parsePattern } from './selection';
 import { printCosts, printVerdict, say } from './summary';
 import { UsageError } from './usage-error';
 
-/** What a shell reports for a program that Ctrl-C has ended. */
+/** The exit code of an interrupted run: 128 + SIGINT, as in a shell. */
 const INTERRUPTED = 130;
 
 /** Resolves with the exit code. */
@@ -93,7 +93,10 @@ async function runAll(jobs: readonly Job[], options: Options, seed: string): Pro
   return printVerdict(suites, seed, options.testName) ? 0 : 1;
 }
 
-/** Keeps the process alive after a signal, until it has removed what its jobs leave. npm repeats the signal, so a second one is ignored. */
+/**
+ * Returns a signal that aborts on Ctrl-C, SIGTERM or a closed terminal. The runner does not exit then, so that it can purge the clusters of
+ * its suites first. Further signals are ignored, because npm forwards a copy of the first one.
+ */
 function watchForInterruption(): AbortSignal {
   const controller = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => controller.abort());

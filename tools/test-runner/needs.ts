@@ -10,7 +10,10 @@ export type Need = Requirement | (typeof WAYS_TO_RUN)[number];
 
 const PRAGMA = /^(?:\/\*\*| \*) @needs\b(.*?)(?:\*\/)?$/gm;
 
-/** The words after `@needs`. @throws UsageError if a word is unknown */
+/**
+ * Reads the words after `@needs` in a suite's file.
+ * @throws UsageError if a word is unknown
+ */
 export function readNeeds(file: string): ReadonlySet<Need> {
   const known: readonly string[] = [...WAYS_TO_RUN, ...REQUIREMENTS];
   const pragmas = readFileSync(file, 'utf8').matchAll(PRAGMA);

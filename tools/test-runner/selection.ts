@@ -7,8 +7,8 @@ import { listSuites } from './suites';
 import { UsageError } from './usage-error';
 
 /**
- * An argument is a regular expression for paths from the root of the checkout. One that begins with `./` or `../`, or is absolute, names a
- * file or folder instead.
+ * Turns a command-line argument into a pattern for the paths of suites, which are relative to the checkout. An absolute path, or one that
+ * begins with `./` or `../`, matches that file or folder. Any other argument is a regular expression.
  * @throws UsageError
  */
 export function parsePattern(argument: string): RegExp {

@@ -26,7 +26,10 @@ export function printCosts(suites: readonly SuiteResult[], report: string): void
     say('CPU times are measured only on Linux, by a user who may create cgroups.');
 }
 
-/** Returns whether all tests passed. @param testName of `-t` */
+/**
+ * Prints the failures and the totals, and returns whether all tests passed.
+ * @param testName the pattern of the option `-t`, if the run has one
+ */
 export function printVerdict(suites: readonly SuiteResult[], seed: string, testName: string | undefined): boolean {
   const count = (field: 'passed' | 'skipped' | 'long'): number => suites.reduce((sum, suite) => sum + suite[field], 0);
   const failures = suites.flatMap((suite) => suite.failures);

@@ -5,7 +5,7 @@ import { endureSimulated } from './simulated';
 
 const env = (name: string, otherwise: number): number => Number(process.env[name] ?? otherwise);
 
-/** Set by `npm run endurance`. The growth of a process is judged only if it lives for 24 minutes. */
+/** Set by `npm run endurance`. The check for memory leaks skips processes that live less than 24 minutes, so the default is well above that. */
 const minutes = env('ENDURANCE_MINUTES', 30 + 5 * lengthFactor);
 const seed = env('ENDURANCE_SEED', runSeed);
 const say = (line: string): void =>

@@ -11,7 +11,7 @@ import { INIT_FLAGS, SERVERS } from './loaded-cluster';
 
 // `npm run bench outage` runs the tests under "figures".
 
-/** The long tests wait a little longer than the five minutes after which the pods of an unreachable node are evicted. */
+/** How long each outage lasts. It exceeds five minutes, for which pods tolerate an unreachable node by default. */
 const minutes = Number(process.env['OUTAGE_MINUTES'] ?? (isLong ? 5 + lengthFactor : 10));
 if (!(minutes > 0)) throw new Error('OUTAGE_MINUTES must be a positive number');
 const report = (line: string): void => void process.stdout.write(`bench: ${line}\n`);

@@ -30,7 +30,7 @@ function writeFiles(files: Record<string, string>): void {
   }
 }
 
-/** A process that nobody has reaped yet has an empty command line. */
+/** A zombie still has its folder in /proc, but its command line is empty. */
 function isRunning(pid: number): boolean {
   return existsSync(`/proc/${pid}`) && readFileSync(`/proc/${pid}/cmdline`, 'utf8') !== '';
 }
@@ -244,7 +244,7 @@ it('runs only the long tests of a suite whose other tests are the same as in the
   const suite = `import { onlyInLongRun } from './tools/run-settings';
     it('belongs to the gate', () => { throw new Error('repeated'); }); onlyInLongRun(() => it('is long', () => {}));`;
   const files = { 'test/a.spec.ts': suite, 'test/install/fresh-machine/run.mjs': '' };
-  // Each of the two fresh machines counts as a test.
+  // A whole long run also starts fresh-machine/run.mjs twice, and counts each start as a test. The third is the suite's long test.
   expect(runTests(files, ['--long'], { CI: 'true' }).stdout).toContain('tests: 3 passed, 0 failed');
 });
 

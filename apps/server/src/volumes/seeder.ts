@@ -24,7 +24,7 @@ export class VolumeSeeder implements OnApplicationBootstrap {
   private readonly running = new Map<string, Promise<void>>();
   /** The migrated volumes whose old files are marked. */
   private readonly marked = new Set<string>();
-  /** Those whose marking has failed. Each pass tries again, but only the first failure is logged. */
+  /** The migrated volumes whose old files could not be marked. Marking is retried, but only the first failure of a volume is logged. */
   private readonly unmarked = new Set<string>();
 
   constructor(
