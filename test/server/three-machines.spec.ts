@@ -176,7 +176,7 @@ describe('the commands of docs/operate/three-machines.md', () => {
     expect(await database.query('select pg_postmaster_start_time()')).toBe(started);
   });
 
-  it('moves the virtual address away from a server that is lost', async () => {
+  it('moves the virtual address away from a lost server, which accepts writes again when it returns', async () => {
     const holders = await eventually(async () => {
       const addresses = await Promise.all(lab.hosts.map((host) => lab.sh(host, 'ip -brief address')));
       const found = lab.hosts.filter((_, index) => addresses[index]!.includes(VIRTUAL_ADDRESS));
@@ -187,6 +187,13 @@ describe('the commands of docs/operate/three-machines.md', () => {
     const client = lab.hosts.find((host) => host !== holders[0])!;
     const request = `kubectl --server https://${VIRTUAL_ADDRESS}:6443 --request-timeout 5s get secret postgres`;
     await eventually(() => lab.sh(client, request), START_MS).finally(() => lab.setCable(holders[0]!, 'up'));
+
+    // The first write through a server may meet a connection that the outage has broken, and its outcome is then unknown.
+    for (const host of lab.hosts) {
+      const write = `kubectl --server https://${ServersLab.ipOf(host)}:6443 annotate node ${host} --overwrite outage=over`;
+      await eventually(() => lab.sh(host, write), START_MS);
+    }
+    await lab.waitUntilHealthy(holders[0]!);
   });
 
   // In the gate, lifecycle.spec.ts restores a backup onto two machines, and archives.spec.ts an encrypted one.
