@@ -7,6 +7,10 @@ import { START_MS } from '../servers-lab';
 import { BrowserUser } from './browser-user';
 import { DISK, VolumeLab } from './volume-lab';
 
+const api = '/kubernetes/apis/servers.nestor.dev/v1alpha1';
+const volumePage = '/volumes?claim=default/orders';
+const usage = '/api/history/metrics?kind=PersistentVolumeClaim&namespace=default&since=1h';
+
 jest.setTimeout(2 * START_MS);
 
 describe('backups and volumes in the dashboard', () => {
@@ -14,6 +18,8 @@ describe('backups and volumes in the dashboard', () => {
   let browser: Browser;
   let tunnels: Tunnels;
   let admin: BrowserUser;
+  const signIn = (name: string, flags: string) =>
+    BrowserUser.signIn({ servers: lab.servers, browser, tunnels }, name, flags);
 
   beforeAll(async () => {
     lab = await VolumeLab.create();
@@ -23,7 +29,7 @@ describe('backups and volumes in the dashboard', () => {
     await lab.startPod('orders', 'replicated');
     browser = await launchBrowser();
     tunnels = await Tunnels.from(lab.servers, 'host1');
-    admin = await BrowserUser.signIn({ servers: lab.servers, browser, tunnels }, 'olga', '--role cluster-admin');
+    admin = await signIn('olga', '--role cluster-admin');
   });
   afterAll(async () => {
     await browser?.close();
@@ -63,6 +69,31 @@ describe('backups and volumes in the dashboard', () => {
     expect(await lab.inPod('copy', 'cat /data/note')).toBe('saved');
   });
 
+  it('refuses a viewer and another team', async () => {
+    await lab.sh(`nestor team add blog
+        kubectl create clusterrole dashboard --verb get,post --non-resource-url /nestor/v1/dashboard
+        kubectl create clusterrolebinding dashboard --clusterrole dashboard --serviceaccount nestor-users:vera`);
+    const viewer = await signIn('vera', '--role view');
+    await viewer.visit(volumePage);
+    await viewer.press('Take a snapshot (You are not allowed');
+    await viewer.dialog.getByText('create volumes/snapshot').waitFor();
+    expect(await viewer.request(usage)).toMatchObject({ status: 200 });
+
+    const neighbour = await signIn('bob', '--role edit --namespace blog');
+    await neighbour.visit('/volumes');
+    await neighbour.page.getByText('No volumes').waitFor();
+    for (const path of [volumePage, '/servers']) {
+      await neighbour.visit(path);
+      await neighbour.page.getByRole('alert').getByText('You are not allowed').waitFor();
+    }
+    expect(await neighbour.request(usage)).toMatchObject({ status: 403 });
+    for (const user of [viewer, neighbour]) {
+      for (const path of ['backups', 'backups/any/restore', 'namespaces/default/volumes/orders/rollback'])
+        expect(await user.request(`${api}/${path}`, {})).toMatchObject({ status: 403 });
+      await user.page.close();
+    }
+  });
+
   it.each([
     ['en', 1440],
     ['zh', 390],
@@ -79,7 +110,7 @@ describe('backups and volumes in the dashboard', () => {
       '/servers': '.meter',
       '/backups': '.card',
       '/volumes': 'td',
-      '/volumes?claim=default/orders': 'canvas',
+      [volumePage]: 'canvas',
     };
     for (const [path, selector] of Object.entries(contents)) {
       await page.goto(new URL(path, admin.page.url()).href);

@@ -58,6 +58,7 @@ export function describeLaptopCommands(runningLab: () => VolumeLab): void {
       expect(await as('member', `${rollback} --yes`)).toContain('is rolled back');
 
       await lab.sh(`kubectl delete pvc photos; kubectl wait pv/${volume} --for delete --timeout 60s`);
+      expect(await lab.sh('nestor volume list')).toMatch(/^default\/photos +deleted /m);
       const undelete = `nestor volume undelete photos --volume ${volume} --yes`;
       await expect(as('neighbour', undelete)).rejects.toThrow('no data of a deleted claim next-door/photos');
       await as('member', undelete);

@@ -133,42 +133,34 @@ describe('replicated volumes on three servers', () => {
     await lab.sh(`nestor volume delete-snapshot data-postgres-0 ${snapshot}`);
   });
 
-  it('brings back deleted claims of both classes, also in place of new ones', async () => {
-    const classes = { plain: 'local-path', copied: 'replicated' };
-    for (const [name, storageClass] of Object.entries(classes)) {
-      await lab.startPod(name, storageClass);
-      await lab.inPod(name, `echo ${name} >/data/note`);
-    }
-    await lab.sh(`volumes=$(kubectl get pvc plain copied -o jsonpath={.items[*].spec.volumeName})
-      kubectl delete pod,pvc plain copied; kubectl wait pv $volumes --for delete --timeout 30s`);
-    expect((await lab.sh('nestor volume list')).match(/^default\/(plain|copied) +deleted /gm)).toHaveLength(2);
+  // The member in laptop-commands.ts brings back a replicated claim.
+  it('brings back a deleted claim of local-path, in place of a new one', async () => {
+    await lab.startPod('plain', 'local-path');
+    await lab.inPod('plain', 'echo kept >/data/note');
+    await lab.sh(`volume=$(kubectl get pvc plain -o jsonpath={.spec.volumeName})
+      kubectl delete pod,pvc plain; kubectl wait pv/$volume --for delete --timeout 30s`);
+    expect(await lab.sh('nestor volume list')).toMatch(/^default\/plain +deleted /m);
 
     await lab.startPod('plain', 'local-path');
     expect(await lab.inPod('plain', 'ls /data')).toBe('');
     await expect(lab.sh('nestor volume undelete plain </dev/null')).rejects.toThrow('Nothing was changed');
     const [discard] = /nestor volume discard [\w-]+/.exec(await lab.sh('nestor volume undelete plain --yes')) ?? [];
-    await lab.sh('nestor volume undelete copied');
-    await lab.startPod('copied');
-    for (const name of Object.keys(classes))
-      expect(await lab.until(() => lab.inPod(name, 'cat /data/note'))).toBe(name);
+    expect(await lab.until(() => lab.inPod('plain', 'cat /data/note'))).toBe('kept');
     expect(await lab.sh(`${discard} --yes`)).toContain('is deleted');
   });
 
   describe('in the dashboard', () => {
-    const api = '/kubernetes/apis/servers.nestor.dev/v1alpha1';
     const volumePage = '/volumes?claim=default/orders';
     const usage = '/api/history/metrics?kind=PersistentVolumeClaim&namespace=default&since=1h';
     let browser: Browser;
     let tunnels: Tunnels;
     let admin: BrowserUser;
-    const signIn = (name: string, flags: string) =>
-      BrowserUser.signIn({ servers: lab.servers, browser, tunnels }, name, flags);
 
     beforeAll(async () => {
       browser = await launchBrowser();
       tunnels = await Tunnels.from(lab.servers, 'host1');
       await lab.startPod('orders', 'replicated');
-      admin = await signIn('olga', '--role cluster-admin');
+      admin = await BrowserUser.signIn({ servers: lab.servers, browser, tunnels }, 'olga', '--role cluster-admin');
     });
     afterAll(async () => {
       await browser?.close();
@@ -215,31 +207,6 @@ describe('replicated volumes on three servers', () => {
       await admin.press('Expand', admin.dialog);
       await admin.page.getByText('/ 64 MiB').waitFor();
       await lab.until(async () => expect((await admin.request(usage)).text).toMatch(/"storage":[1-9]/), START_MS);
-    });
-
-    it('refuses a viewer and another team', async () => {
-      await lab.sh(`nestor team add blog
-        kubectl create clusterrole dashboard --verb get,post --non-resource-url /nestor/v1/dashboard
-        kubectl create clusterrolebinding dashboard --clusterrole dashboard --serviceaccount nestor-users:vera`);
-      const viewer = await signIn('vera', '--role view');
-      await viewer.visit(volumePage);
-      await viewer.press('Take a snapshot (You are not allowed');
-      await viewer.dialog.getByText('create volumes/snapshot').waitFor();
-      expect(await viewer.request(usage)).toMatchObject({ status: 200 });
-
-      const neighbour = await signIn('bob', '--role edit --namespace blog');
-      await neighbour.visit('/volumes');
-      await neighbour.page.getByText('No volumes').waitFor();
-      for (const path of [volumePage, '/servers']) {
-        await neighbour.visit(path);
-        await neighbour.page.getByRole('alert').getByText('You are not allowed').waitFor();
-      }
-      expect(await neighbour.request(usage)).toMatchObject({ status: 403 });
-      for (const user of [viewer, neighbour]) {
-        for (const path of ['backups', 'backups/any/restore', 'namespaces/default/volumes/orders/rollback'])
-          expect(await user.request(`${api}/${path}`, {})).toMatchObject({ status: 403 });
-        await user.page.close();
-      }
     });
   });
 });
