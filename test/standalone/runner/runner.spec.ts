@@ -249,7 +249,8 @@ it('runs only the long tests of a suite whose other tests are the same as in the
 });
 
 it('counts the processor time of a daemon that a suite starts, records it, and ends the daemon', () => {
-  const daemon = `while (process.cpuUsage().user < 6e6); fs.writeFileSync('daemon', String(process.pid)); setInterval(() => {}, 1000);`;
+  const daemon = `while (process.cpuUsage().user + process.cpuUsage().system < 6e6);
+    fs.writeFileSync('daemon', String(process.pid)); setInterval(() => {}, 1000);`;
   const files = {
     'test/cheap.spec.ts': `it('passes', () => {});`,
     'test/dear.spec.ts': `it('starts a daemon', async () => {
