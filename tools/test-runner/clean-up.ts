@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, rmSync } from 'node:fs';
 import { devNull } from 'node:os';
+import { delimiter } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { readCleanups } from '../../test/tools/cleanup-file';
 import { say } from './summary';
@@ -16,17 +17,21 @@ export async function removeClusters(file: string, prefix: readonly string[]): P
     if (!existsSync(directory)) continue;
     say(`removing the cluster in ${directory}`);
     const [program = '', ...args] = [...prefix, ...command];
+    // A suite may give its cluster a PATH with few programs, but the prefix needs those of the machine.
+    const path = [env['PATH'], process.env['PATH']].filter(Boolean).join(delimiter);
     // In a process group of its own, which a further Ctrl-C does not reach.
     const purge = spawn(program, args, {
-      env: { ...process.env, KUBECONFIG: devNull, ...env },
+      env: { ...process.env, KUBECONFIG: devNull, ...env, PATH: path },
       stdio: ['ignore', 'ignore', 'pipe'],
       detached: true,
-      timeout: LIMIT_MS,
+      // The timer of the option `timeout` would keep the runner alive if the program cannot start.
+      signal: AbortSignal.timeout(LIMIT_MS),
     });
     // A purge that cannot start must not keep the runner from ending the job's other processes.
     const [errors] = await Promise.all([text(purge.stderr), once(purge, 'exit')]).catch((error: Error) => [
       `${error.message}\n`,
     ]);
-    if (purge.exitCode !== 0) say(`${errors}That has failed. Try: bin/nestor down --purge --data-dir ${directory}`);
+    if (purge.exitCode !== 0)
+      say(`${errors}The purge has failed. Try: bin/nestor down --purge --data-dir ${directory}`);
   }
 }

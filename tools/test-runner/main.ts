@@ -32,8 +32,11 @@ export async function main(args: readonly string[]): Promise<number> {
     const jobs = planner.plan().filter(({ name }) => options.part === undefined || parts?.get(name) === options.part);
     if (options.testName !== undefined) parseExpression(options.testName);
     checkEachSelects(options.patterns, jobs, options.level);
-    if (jobs.length === 0)
-      throw new UsageError(options.changed === undefined ? 'No suite is selected.' : 'No change concerns a suite.');
+    if (jobs.length === 0) {
+      if (options.changed === undefined) throw new UsageError('No suite is selected.');
+      say('No change concerns a suite.');
+      return 0;
+    }
     if (!options.onlyLists) return await runAll(jobs, options, seed);
     for (const job of jobs) say(describeJob(job, costs.find(options.level, job.costName), parts?.get(job.name)));
     return 0;

@@ -5,17 +5,19 @@ import { UsageError } from './usage-error';
 
 export const HELP = `Usage: node scripts/test.mjs [options] [path pattern …]
 
-Without options, runs the unit tests and the suites that need only Node. Nothing runs twice: the first result counts.
+Without options, runs the unit tests and the suites that need only Node. A failed test is not retried.
 
     --all            all suites of the gate
     --long           the long tests
-    --part NAME      one part of either, such as gate-2 or long-7
+    --part NAME      one part of either, such as gate-2 or long-7; not with paths, --changed or -t
     --changed        only the suites that concern the files and folders in the arguments; by default, what differs from main
     --check          also the linters, each counted as a test
     -t NAME          only the tests whose names match
     --list           print the jobs, with their costs and parts, instead of running them
     --list-parts     print the names of the parts as JSON
     --record-costs   write the costs of the suites that pass to test/costs.tsv
+
+NESTOR_SEED repeats the random choices of an earlier run. NESTOR_TEST_LENGTH multiplies the length of the long tests.
 `;
 
 export interface Options {
@@ -40,6 +42,7 @@ export function parseOptions(args: readonly string[]): Options {
   const level = chooseLevel(values);
   if (values['record-costs'] && (level === 'quick' || values.testNamePattern !== undefined))
     throw new UsageError('--record-costs needs --all or --long, and whole suites: leave out -t');
+  if (positionals.includes('')) throw new UsageError('An empty argument would select all suites: leave it out.');
   const [part, ...otherParts] = values.part ?? [];
   if (part !== undefined) checkPart(level, part);
   const hasSelection = positionals.length > 0 || values.changed || values.testNamePattern !== undefined;
@@ -63,8 +66,8 @@ export function parseOptions(args: readonly string[]): Options {
 export function readWholeNumber(name: string, minimum: number): number | undefined {
   const text = process.env[name];
   if (text === undefined) return undefined;
-  if (/^\d+$/.test(text) && Number(text) >= minimum) return Number(text);
-  throw new UsageError(`${name} must be a whole number of at least ${minimum}, not "${text}"`);
+  if (/^\d{1,15}$/.test(text) && Number(text) >= minimum) return Number(text);
+  throw new UsageError(`${name} must be a whole number of at least ${minimum}, with at most 15 digits, not "${text}"`);
 }
 
 function splitArguments(args: readonly string[]) {

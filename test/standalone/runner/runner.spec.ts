@@ -210,6 +210,7 @@ describe('@needs', () => {
     [['--long', 'default', 'figures'], {}, 'test/figures.long.ts, which only npm run bench runs'],
     [['-t', '('], {}, 'Invalid regular expression'],
     [['--all', '('], {}, 'Invalid regular expression'],
+    [['--all', ''], {}, 'An empty argument would select all suites'],
     [['--all', '--part', 'gate-1', 'default'], {}, '--part runs one whole part'],
     [['--all', '--part', 'gate-1', '--part', 'gate-2'], {}, '--part runs one whole part'],
     [[], { NESTOR_SEED: '1.5' }, 'NESTOR_SEED must be a whole number'],
@@ -274,10 +275,13 @@ it('says that no test has the name of -t', () => {
 
 it('removes the clusters and daemons of a suite when it is interrupted, and starts no other suite', async () => {
   const home = join(project, 'home');
+  const unstarted = join(project, 'unstarted');
   const program = join(root, 'bin/nestor');
+  mkdirSync(unstarted);
   writeFiles({
     'test/a.spec.ts': `/** @needs alone */\nimport { NestorCluster } from './tools/nestor';
       it('hangs', async () => {
+        new NestorCluster({ env: { PATH: '/nowhere' }, ...${JSON.stringify({ home: unstarted, program })} });
         await new NestorCluster({ runtime: 'fake', ...${JSON.stringify({ home, program })} }).up();
         const daemon = require('node:child_process').spawn('sleep', ['600'], { detached: true });
         require('node:fs').writeFileSync('daemon', String(daemon.pid));
@@ -290,6 +294,7 @@ it('removes the clusters and daemons of a suite when it is interrupted, and star
   const pids = [join(project, 'daemon'), join(home, 'nestor.pid')].map((file) => Number(readFileSync(file, 'utf8')));
   run.child.kill('SIGINT');
   await expect(run).rejects.toMatchObject({ code: 130, stdout: expect.stringContaining('interrupted after 0 of 2') });
+  await expect(run).rejects.toMatchObject({ stdout: expect.not.stringContaining('The purge has failed') });
   expect(pids.filter(isRunning)).toEqual([]);
   expect([home, join(project, 'later')].filter(existsSync)).toEqual([]);
 });
