@@ -83,9 +83,11 @@ export function describeForeignClaims({ administrator, member }: Shells): void {
       backup = (JSON.parse(await administrator('nestor server backup -o json')) as { url: string }).url;
       await administrator('nestor team set blog --quota persistentvolumeclaims=50');
     });
+    // `nestor team set` refuses a team while one of its namespaces is being deleted.
     afterAll(() =>
       administrator(`kubectl delete namespace blog-copy blog-failed --ignore-not-found --wait=false
-                     kubectl delete -n blog pod/writer pvc/own pvc/copied pvc/lost --ignore-not-found`),
+                     kubectl delete -n blog pod/writer pvc/own pvc/copied pvc/lost --ignore-not-found
+                     kubectl delete namespace blog-copy blog-failed --ignore-not-found`),
     );
 
     it("do not show that volume in the team's list", async () => {
