@@ -4,6 +4,9 @@ import { AREAS } from './areas';
 import { findChangedPaths, selectConcerned } from './changes';
 import { CostTable } from './costs';
 import { root } from './job';
+import { parseOptions } from './options';
+import { divideIntoParts, estimateSeconds, PARTS } from './parts';
+import { Planner } from './plan';
 import { listSuites } from './suites';
 import { UsageError } from './usage-error';
 
@@ -60,11 +63,28 @@ describe('the areas', () => {
 });
 
 describe('test/costs.tsv', () => {
-  const { rows } = CostTable.read();
+  const costs = CostTable.read();
+  const { rows } = costs;
+  const planLongTests = () =>
+    new Planner({ options: parseOptions(['--long']), costs, isSelected: () => true }).listDemands();
 
   it('has a row for each suite of the gate; npm run test:all -- --record-costs <suite> adds one', () => {
     const recorded = rows.filter(({ level }) => level === 'gate').map(({ name }) => name);
     expect(suites.filter((suite) => suite.endsWith('.spec.ts') && !recorded.includes(suite))).toEqual([]);
+  });
+
+  it('has a row for each long suite outside of virtual machines; npm run test:long -- --record-costs <suite> adds one', () => {
+    const recorded = new Set(rows.filter(({ level }) => level === 'long').map(({ name }) => name));
+    const listed = planLongTests().map(({ name }) => name);
+    const longSuites = listed.filter((name) => name.endsWith('.long.ts') && !name.startsWith('test/virtual/'));
+    expect(longSuites.filter((suite) => !recorded.has(suite))).toEqual([]);
+  });
+
+  it('keeps each part of the long tests within 45 minutes', () => {
+    const jobs = planLongTests();
+    const parts = divideIntoParts(jobs, PARTS.long);
+    const seconds = PARTS.long.map((part) => estimateSeconds(jobs.filter(({ name }) => parts.get(name) === part)));
+    expect(Math.max(...seconds)).toBeLessThanOrEqual(45 * 60);
   });
 
   it('has no job twice, as a merge may leave it', () => {

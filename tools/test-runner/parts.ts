@@ -9,7 +9,7 @@ const numberParts = (name: string, count: number): string[] =>
 export const PARTS: Readonly<Record<Level, readonly string[]>> = {
   quick: [],
   gate: numberParts('gate', 4),
-  long: numberParts('long', 10),
+  long: numberParts('long', 13),
 };
 
 /** What decides how long a job occupies a machine. */

@@ -4,7 +4,7 @@ import { type Cost, type CostTable } from './costs';
 import { type JestRun, type Job, root } from './job';
 import { findLongVariant, type Need, readNeeds } from './needs';
 import { type Options, readWholeNumber } from './options';
-import { divideIntoParts, PARTS } from './parts';
+import { type Demand, divideIntoParts, PARTS } from './parts';
 import { countSlots, SLOTS } from './schedule';
 import { listSuites } from './suites';
 
@@ -16,6 +16,8 @@ const LINTERS = ['format', 'layers', 'lint', 'perl', 'types', 'unused'];
 const UNIT_SUITES_PER_JOB = 130;
 /** Assumed for a job without a row in the table of costs: it keeps one processor busy for some minutes. */
 const UNKNOWN_COST: Cost = { cpuSeconds: 180, seconds: 180 };
+/** Assumed for a suite in virtual machines without a row. Under emulation the longest needs about this much, so each gets a part of its own. */
+const UNKNOWN_VIRTUAL_COST: Cost = { cpuSeconds: 80 * 60, seconds: 40 * 60 };
 /** Jobs of unit tests have no rows in the table: they are alike, and change with each new suite. */
 export const UNIT_TESTS = 'unit tests';
 const UNIT_TESTS_COST: Cost = { cpuSeconds: 60, seconds: 60 };
@@ -31,6 +33,10 @@ export interface PlanInput {
 /** Whether the run leaves the suites of `npm test` to the fresh clone. */
 export function leavesQuickSuitesToClone({ level, patterns, changed, testName }: Options): boolean {
   return level === 'gate' && patterns.length === 0 && changed === undefined && testName === undefined;
+}
+
+function isVirtualSuite(path: string): boolean {
+  return path.startsWith('test/virtual/') && path.endsWith('.long.ts');
 }
 
 export class Planner {
@@ -61,22 +67,25 @@ export class Planner {
 
   /** The part of each job of the whole level, by the job's name. The selection and `--check` do not change it. */
   assignParts(): Map<string, string> {
-    const { level } = this.options;
+    return divideIntoParts(this.listDemands(), PARTS[this.options.level]);
+  }
+
+  /** What each job of the whole level needs of a machine. */
+  listDemands(): Demand[] {
     const options = {
       ...this.options,
       patterns: [],
       changed: undefined,
       testName: undefined,
-      runsLinters: level === 'gate',
+      runsLinters: this.options.level === 'gate',
     };
     const jobs = new Planner({ ...this.input, options, isSelected: () => true }).plan();
-    const demands = jobs.map(({ name, costName, slots, usesDocker = false }) => ({
+    return jobs.map(({ name, costName, slots, usesDocker = false }) => ({
       ...this.findCost(costName),
       name,
       runsAlone: slots === SLOTS,
       usesDocker,
     }));
-    return divideIntoParts(demands, PARTS[level]);
   }
 
   private select(project: JestRun['project']): string[] {
@@ -85,7 +94,8 @@ export class Planner {
 
   private findCost(costName: string): Cost {
     if (costName === UNIT_TESTS) return UNIT_TESTS_COST;
-    return this.input.costs.find(this.options.level, costName) ?? UNKNOWN_COST;
+    const assumed = isVirtualSuite(costName) ? UNKNOWN_VIRTUAL_COST : UNKNOWN_COST;
+    return this.input.costs.find(this.options.level, costName) ?? assumed;
   }
 
   /**
@@ -107,7 +117,7 @@ export class Planner {
     const isInLevel = needs.has('only-node') ? !leavesQuickSuitesToClone(this.options) : this.options.level !== 'quick';
     if (!isInLevel || needs.has('only-bench')) return [];
     const isLongSuite = path.endsWith('.long.ts');
-    const isVirtual = isLongSuite && path.startsWith('test/virtual/');
+    const isVirtual = isVirtualSuite(path);
     const work: JestRun = {
       project: isLongSuite ? 'long' : 'e2e',
       paths: [path],

@@ -119,7 +119,7 @@ it('counts tests of the long run as skipped, which only there is a failure in CI
 });
 
 it('puts each long job into exactly one part, and the longest into parts of their own', () => {
-  const names = Array.from({ length: 12 }, (_, index) => `test/suite${index}.long.ts`);
+  const names = Array.from({ length: PARTS.long.length + 2 }, (_, index) => `test/suite${index}.long.ts`);
   const rows = names.map((name, index) => `long ${index < 2 ? '9000 9000' : '10 10'} ${name}`);
   writeFiles({ ...Object.fromEntries(names.map((name) => [name, ''])), 'test/costs.tsv': costs(...rows) });
   const listPart = (part: string) =>
