@@ -188,7 +188,7 @@ describe('the commands of docs/operate/three-machines.md', () => {
     const request = `kubectl --server https://${VIRTUAL_ADDRESS}:6443 --request-timeout 5s get secret postgres`;
     await eventually(() => lab.sh(client, request), START_MS).finally(() => lab.setCable(holders[0]!, 'up'));
 
-    // The first write through a server may meet a connection that the outage has broken, and its outcome is then unknown.
+    // After the outage, an API server's first write may use a dead connection and fail with 503. Retry here, so that later tests need not.
     for (const host of lab.hosts) {
       const write = `kubectl --server https://${ServersLab.ipOf(host)}:6443 annotate node ${host} --overwrite outage=over`;
       await eventually(() => lab.sh(host, write), START_MS);

@@ -17,14 +17,14 @@ export async function removeClusters(file: string, prefix: readonly string[]): P
     if (!existsSync(directory)) continue;
     say(`removing the cluster in ${directory}`);
     const [program = '', ...args] = [...prefix, ...command];
-    // A suite may give its cluster a PATH with few programs, but the prefix needs those of the machine.
+    // Some suites restrict their cluster's PATH. Append the runner's own, so that `prefix` finds unshare, ip and mount.
     const path = [env['PATH'], process.env['PATH']].filter(Boolean).join(delimiter);
     // In a process group of its own, which a further Ctrl-C does not reach.
     const purge = spawn(program, args, {
       env: { ...process.env, KUBECONFIG: devNull, ...env, PATH: path },
       stdio: ['ignore', 'ignore', 'pipe'],
       detached: true,
-      // The timer of the option `timeout` would keep the runner alive if the program cannot start.
+      // Not spawn's `timeout` option: if the spawn fails, Node never clears that timer, and the runner cannot exit until it fires.
       signal: AbortSignal.timeout(LIMIT_MS),
     });
     // A purge that cannot start must not keep the runner from ending the job's other processes.

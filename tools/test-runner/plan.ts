@@ -16,7 +16,10 @@ const LINTERS = ['format', 'layers', 'lint', 'perl', 'types', 'unused'];
 const UNIT_SUITES_PER_JOB = 130;
 /** Assumed for a job without a row in the table of costs: it keeps one processor busy for some minutes. */
 const UNKNOWN_COST: Cost = { cpuSeconds: 180, seconds: 180 };
-/** Assumed for a suite in virtual machines without a row. Under emulation the longest needs about this much, so each gets a part of its own. */
+/**
+ * The cost assumed for a QEMU suite that test/costs.tsv does not list. The slowest one takes about 40 minutes without KVM, so no other job is
+ * planned for the same CI machine.
+ */
 const UNKNOWN_VIRTUAL_COST: Cost = { cpuSeconds: 80 * 60, seconds: 40 * 60 };
 /** Jobs of unit tests have no rows in the table: they are alike, and change with each new suite. */
 export const UNIT_TESTS = 'unit tests';
@@ -70,7 +73,7 @@ export class Planner {
     return divideIntoParts(this.listDemands(), PARTS[this.options.level]);
   }
 
-  /** What each job of the whole level needs of a machine. */
+  /** The expected cost and the scheduling constraints of every job of the gate or of the long tests, whichever suites are selected. */
   listDemands(): Demand[] {
     const options = {
       ...this.options,

@@ -133,7 +133,7 @@ describe('replicated volumes on three servers', () => {
     await lab.sh(`nestor volume delete-snapshot data-postgres-0 ${snapshot}`);
   });
 
-  // The member in laptop-commands.ts brings back a replicated claim.
+  // laptop-commands.ts tests `nestor volume undelete` for the storage class replicated.
   it('brings back a deleted claim of local-path, in place of a new one', async () => {
     await lab.startPod('plain', 'local-path');
     await lab.inPod('plain', 'echo kept >/data/note');
