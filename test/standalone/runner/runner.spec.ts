@@ -294,7 +294,9 @@ it('removes the clusters and daemons of a suite when it is interrupted, and star
   const pids = [join(project, 'daemon'), join(home, 'nestor.pid')].map((file) => Number(readFileSync(file, 'utf8')));
   run.child.kill('SIGINT');
   await expect(run).rejects.toMatchObject({ code: 130, stdout: expect.stringContaining('interrupted after 0 of 2') });
-  await expect(run).rejects.toMatchObject({ stdout: expect.not.stringContaining('The purge has failed') });
+  // A purge that fails prints its error between these lines.
+  const purges = `removing the cluster in ${unstarted}\nremoving the cluster in ${home}\ninterrupted`;
+  await expect(run).rejects.toMatchObject({ stdout: expect.stringContaining(purges) });
   expect(pids.filter(isRunning)).toEqual([]);
   expect([home, join(project, 'later')].filter(existsSync)).toEqual([]);
 });
