@@ -11,13 +11,18 @@ import {
   type ServicePlan,
   type Warn,
 } from '#compose';
-import { isConfigMapKey } from '#machinery';
+import { isConfigMapKey, isObject } from '#machinery';
 import { type LiveObject, serviceOf } from '../state/project-objects';
 
 /** On a Secret: a random text that is part of each visible digest, so that nobody can test guessed passwords against one. */
 const saltAnnotation = 'compose.nestor.dev/salt';
 /** Shorter values appear in any manifest by chance. */
 const SHORTEST_PASSWORD = 6;
+const passwordName = /PASS|SECRET|TOKEN|KEY(?!CLOAK)/i;
+/** Such a variable says where a password is, and is not the password. */
+const locationName = /_(FILE|PATH|DIR)$/i;
+/** Fields that hold the names of objects and images. The password `postgres` is in them by chance. */
+const namingField = /^(name|namespace|image|(secret|claim|service)Name|compose\.nestor\.dev\/(project|service))$/;
 
 /** Defined only for the Secrets of `withPrivateValues`. */
 export function saltOf({ metadata }: LiveObject): string | undefined {
@@ -77,9 +82,36 @@ export function withPrivateValues(service: ServicePlan, existing: readonly LiveO
 
 /** Commands, health checks, labels and configs cannot refer to a Secret. */
 export function reportVisiblePasswords({ variables }: Project, manifests: readonly Manifest[], warn: Warn): void {
-  const visible = JSON.stringify(manifests.filter(({ kind }) => kind !== 'Secret'));
+  // Only a service that an older version has started has its copied files in a ConfigMap. It gets a warning of its own.
+  const isCopiedFiles = (manifest: Manifest): boolean => manifest.kind === 'ConfigMap' && Boolean(serviceOf(manifest));
+  const texts = manifests.filter((one) => one.kind !== 'Secret' && !isCopiedFiles(one)).flatMap(collectTexts);
+  const unquotedTexts = texts.map(removeQuoting);
   const advice = 'use it only under environment or secrets, and let a shell in the container expand it';
-  for (const [name, value = ''] of variables)
-    if (/PASS|SECRET|TOKEN|KEY/i.test(name) && value.length >= SHORTEST_PASSWORD && visible.includes(value))
+  for (const [name, value = ''] of variables) {
+    if (!passwordName.test(name) || locationName.test(name) || value.length < SHORTEST_PASSWORD) continue;
+    const unquoted = removeQuoting(value);
+    const isVisible =
+      texts.some((text) => text.includes(value)) ||
+      (unquoted.length >= SHORTEST_PASSWORD && unquotedTexts.some((text) => text.includes(unquoted)));
+    if (isVisible)
       warn(undefined, `the variable ${name} has a value that viewers of the namespace can read; ${advice}`);
+  }
+}
+
+/** The texts in a manifest, with each command as one text. Omits `env`, which has values only if an older version has started the service. */
+function collectTexts(value: unknown): string[] {
+  if (typeof value === 'string') return [value];
+  if (Array.isArray(value))
+    return value.every((word) => typeof word === 'string') ? [value.join(' ')] : value.flatMap(collectTexts);
+  if (!isObject(value)) return [];
+  return Object.entries(value).flatMap(([field, child]) => {
+    if (field === 'data' && isObject(child)) return Object.values(child).flatMap(collectTexts);
+    const isEnvironment = field === 'env' && Array.isArray(child);
+    return isEnvironment || namingField.test(field) ? [] : collectTexts(child);
+  });
+}
+
+/** Splitting a command into words drops quotes, backslashes and spaces, and escaping it for Kubernetes doubles dollar signs. */
+function removeQuoting(text: string): string {
+  return text.replaceAll(/["'\\\s]/g, '').replaceAll(/\$+/g, '$');
 }
