@@ -12,12 +12,17 @@ const lookupFailures = [
   `bad address '${host}`,
   `lookup ${host}(?: on \\S+)?: `,
   `(?:ENOTFOUND|EAI_AGAIN) ${host}`,
-  `(?:[Cc]ould not|[Cc]an't|[Uu]nable to|[Ff]ailed to) (?:resolve|find|translate)(?: host(?: name| address)?)?:? ['"‘]?${host}(?=['"’:]|$)`,
+  `(?:[Cc]ould not|[Cc]an't|[Uu]nable to|[Ff]ailed to) (?:resolve|translate|find(?= host))(?: host(?: name| address)?)?:? ['"‘]?${host}(?=['"’:]|$)`,
+  `(?:server can't find|\\*\\*\\* Can't find) ${host}`,
   `host not found in (?:upstream|resolver) "${host}`,
   `${host} could not be resolved`,
   `UnknownHostException: ${host}`,
   `Unknown (?:MySQL )?server host '${host}`,
 ].map((pattern) => new RegExp(pattern));
+/** Bundlers and package managers "resolve" modules. */
+const moduleLookup = /Module not found|\[ERROR\] Could not resolve "|resolve '[^']+' in '|\bnpm (ERR!|error) Could not/;
+/** The place of an error in the code, which looks like a host and a port. */
+const sourceLocation = /[\w-]+\.([cm]?js|ts|go|py|rb|rs|java|php):\d+/g;
 const anyLookupFailure = /name resolution|Name or service not known|Name does not resolve|no servers could be reached/;
 const connectionFailure =
   /refused|timed? ?out|unreachable|EHOSTUNREACH|no route|(cannot|can't|could not|unable to|failed to) (connect|reach)|waiting (for|on)|no response|fetch failed|connection (error|failed)|unavailable|not (yet )?(ready|reachable|available|up)\b/i;
@@ -34,6 +39,7 @@ const loggedAddresses = [
 const localSocket = /on socket "\S*\.s\.PGSQL\.(\d+)" failed/;
 
 function failureInLine(line: string): NetworkFailure | undefined {
+  if (moduleLookup.test(line)) return undefined;
   const unknown = lookupFailures.map((pattern) => pattern.exec(line)?.[1]).find(Boolean);
   if (unknown !== undefined) return { isLookup: true, address: { host: unknown }, line };
   const socketPort = localSocket.exec(line)?.[1];
@@ -41,7 +47,8 @@ function failureInLine(line: string): NetworkFailure | undefined {
     return { isLookup: false, address: { host: 'localhost', port: Number(socketPort) }, line };
   const isLookup = anyLookupFailure.test(line);
   if (!isLookup && !connectionFailure.test(line)) return undefined;
-  const [, name, port] = loggedAddresses.map((pattern) => pattern.exec(line)).find(Boolean) ?? [];
+  const message = line.replaceAll(sourceLocation, '');
+  const [, name, port] = loggedAddresses.map((pattern) => pattern.exec(message)).find(Boolean) ?? [];
   return { isLookup, address: name === undefined ? undefined : { host: name, port: Number(port) }, line };
 }
 

@@ -578,6 +578,11 @@ export const chinese: Catalogue = {
       summary: '容器“{container}”无法运行 {path}：该脚本使用 Windows 换行符（CRLF）。',
       nextStep: '请用 dos2unix 转换，然后重新创建其 ConfigMap。',
     },
+    'interpreter-missing': {
+      summary: '容器“{container}”的命令存在，但其解释器或动态链接器不存在。',
+      nextStep:
+        '如果是脚本，请检查其 #! 行，并确认没有 Windows 换行符。如果是二进制文件，请静态链接，或使用带有其所需 C 库的基础镜像。',
+    },
     'service-link-conflict': {
       summary: '容器“{container}”崩溃：Service“{service}”将变量 {variable} 设为 URL，而不是数字。',
       nextStep: '请在 Pod 上设置 enableServiceLinks: false，或在 env 中设置 {variable}。',
@@ -634,7 +639,7 @@ export const chinese: Catalogue = {
     },
     'module-missing': {
       summary: '容器“{container}”需要的模块或库不在其镜像中。',
-      nextStep: '请将其加入镜像，并检查是否有卷遮盖了它。',
+      nextStep: '请将其加入镜像或更正代码中的名称，并检查是否有卷遮盖了它。',
     },
     'disk-full': {
       summary: '容器“{container}”无法写入：其卷或磁盘已满。',
@@ -679,7 +684,7 @@ export const chinese: Catalogue = {
     },
     'file-missing': {
       summary: '容器“{container}”需要 {path}，但它不存在。',
-      nextStep: '请更正路径或 mountPath，或挂载包含该文件的卷。',
+      nextStep: '请更正路径、将该文件加入镜像，或在该路径挂载包含该文件的卷。',
     },
     'pod-address-stale': {
       summary: '容器“{container}”连接到 {address}，这可能是一个已被替换的 Pod 的地址。',

@@ -22,6 +22,7 @@ const explainsCommand: ReadonlySet<CauseId> = new Set([
   'file-not-in-volume',
   'sub-path-missing',
   'module-missing',
+  'interpreter-missing',
   'image-wrong-platform',
 ]);
 /** A probe may fail in these ways although nothing is wrong with it. */

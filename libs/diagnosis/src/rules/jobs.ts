@@ -16,6 +16,7 @@ const lasting: ReadonlySet<CauseId> = new Set([
   'arguments-invalid',
   'configuration-invalid',
   'module-missing',
+  'interpreter-missing',
   'variable-missing',
   'variable-invalid',
   'variable-unexpanded',

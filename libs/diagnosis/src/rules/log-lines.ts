@@ -1,11 +1,12 @@
 import { type CauseId, type Evidence } from '../cause';
 import { type ClusterView } from '../cluster-view';
 import { type Problem, problem, quote } from '../finding';
+import { pathsInLine, resolvePath } from '../logged-paths';
 import { networkFailureIn } from '../network-failures';
 import { countOomKills } from '../observations';
 import { wordsOf } from '../settings';
 import { type ContainerInPod } from './container-in-pod';
-import { mountOf, mountProblem, pathsIn } from './mounts';
+import { absolutePathsIn, hasFileExtension, missingFile, missingImport, mountOf, mountProblem } from './mounts';
 import { apiAccessProblem } from './rbac';
 import { invalidVariableProblem, loginProblem, missingVariableProblem, serviceLinkProblem } from './variables';
 
@@ -20,13 +21,25 @@ const errorWord = /\b(error|fatal|emerg|panic|exception|invalid|cannot|can't|fai
 const stackFrame = /^\s+(at |\d+: 0x|\/\S+\.go:\d+)/;
 /** A program goes on after such a line. */
 const remark = /\[(warn(ing)?|notice|info)\]|\b(warn(ing)?|info|hint):|level=(warn|info)/i;
+/** The program says that it has dealt with the failure. */
+const handled = /\b(using (the )?defaults?|falling back|skipping|ignoring|continuing)\b/i;
+/** A line of an access log. Its words come from a client, or describe the response to a client. */
+const servedRequest = /"[A-Z]+ \/\S* HTTP\/[\d.]+" \d{3}\b/;
+/** A mistake in the program's code. A file or module that the program has missed before was optional. */
+const codeError = /^(Uncaught )?(Type|Reference|Syntax|Range|Name|Index|ZeroDivision)Error\b|index out of range/;
+const missingModule =
+  /No module named|cannot load such file|Can't locate \S+ in @INC|Module not found: |loading shared lib|cannot open shared object|ClassNotFound|NoClassDefFoundError: \S+$|Could not find or load main class|no required module provides|Cannot find module .* imported from/;
+/** Refusals by a server or by a packet filter, in the words of a file system. */
+const remoteDenial =
+  /publickey|denied (for|to) \w+|rpc error|\b(status|code|HTTP)\W{0,3}40[13]\b|^\s*\* permission denied|\bconnect EACCES [\d:]|\bdial (tcp|udp)/i;
+const firstUnprivilegedPort = 1024;
 
 type LogRule = (line: string, subject: ContainerInPod, view: ClusterView) => Problem | undefined;
 
-/** A rule for a cause that the line alone proves. */
-function onLine(id: CauseId, pattern: RegExp): LogRule {
+/** A rule for a cause that the line alone proves. @param lookalike lines that have the same words for another failure */
+function onLine(id: CauseId, pattern: RegExp, lookalike?: RegExp): LogRule {
   return (line, { container, field }) =>
-    pattern.test(line) ? { id, params: { container: container.name }, field } : undefined;
+    pattern.test(line) && !lookalike?.test(line) ? { id, params: { container: container.name }, field } : undefined;
 }
 
 /** The first rule that matches a line counts. */
@@ -43,9 +56,13 @@ const logRules: readonly LogRule[] = [
   ),
   childMemoryProblem,
   onLine('socket-file-exists', /(\bunix[: ]|\.sock\b).*address (already )?in use|EADDRINUSE.* \/\S+$/i),
-  onLine('port-in-use', /address (already )?in use|EADDRINUSE/i),
+  onLine('port-in-use', /address (already )?in use|EADDRINUSE/i, /mail address/i),
   onLine('heap-exhausted', /JavaScript heap out of memory|OutOfMemoryError: (Java heap|GC overhead)/),
-  onLine('disk-full', /no space left on device|ENOSPC|disk quota exceeded/i),
+  onLine(
+    'disk-full',
+    /no space left on device|ENOSPC|disk quota exceeded/i,
+    /inotify|file watchers|shared memory segment/i,
+  ),
   onLine('refuses-root', /"root" execution of|can ?not (be )?run .{0,20}as root|must not be run as root/i),
   onLine('data-directory-not-empty', /exists but is not empty|data directory has files in it/),
   onLine('data-directory-owner', /has (wrong ownership|invalid permissions|group or world access)/),
@@ -53,10 +70,12 @@ const logRules: readonly LogRule[] = [
   onLine(
     'data-directory-locked',
     /lock file .* already exists|Unable to lock|(obtain|acquire) .{0,20}lock|DBPathInUse|\bf?lock\b.*temporarily unavailable/i,
+    /\b(relation|row|advisory|migrations?|change ?log|lease|leader|redis|distributed)\b|permission denied/i,
   ),
   onLine(
     'server-untrusted',
     /x509: certificate|certificate.verify.failed|self.signed.cert|unable to (verify the first|get local issuer) cert|PKIX path/i,
+    /\b(generat|creat|us)(ed|ing) (a |new |the )*self.signed/i,
   ),
   onLine(
     'protocol-mismatch',
@@ -66,18 +85,22 @@ const logRules: readonly LogRule[] = [
   onLine('database-missing', /database "[^"]+" does not exist|Unknown database '/),
   onLine('table-missing', /relation "[^"]+" does not exist|Table '[^']+' doesn't exist|no such table/),
   permissionProblem,
+  // Runtimes print this if the kernel refuses a file that they have found.
+  onLine(
+    'interpreter-missing',
+    /^exec \S+: no such file|exec user process caused:? "?no such file|missing dynamic library/,
+  ),
   mountProblem,
   serviceLinkProblem,
   missingVariableProblem,
-  onLine(
-    'module-missing',
-    /No module named|Cannot find (module|package) '[^/.]|error while loading shared lib|ClassNotFound/,
-  ),
+  onLine('module-missing', missingImport),
+  onLine('module-missing', missingModule),
   missingFileProblem,
   invalidVariableProblem,
   onLine(
     'arguments-invalid',
     /(unknown|unrecognized|invalid|illegal|bad) (option|flag|command|shorthand|arguments?[: ])|flag provided but not defined|requires an argument|^usage: /i,
+    /\bERR unknown|EINVAL|Errno 22|os error 22|foreach\(\)/,
   ),
   onLine(
     'configuration-invalid',
@@ -101,9 +124,9 @@ function childMemoryProblem(line: string, subject: ContainerInPod, view: Cluster
 
 function readOnlyProblem(line: string, { container, workload, field }: ContainerInPod): Problem | undefined {
   if (!/read-only file system|EROFS/i.test(line)) return undefined;
-  const mount = pathsIn(line)
+  const mount = absolutePathsIn(line, container)
     .map((path) => mountOf(container, path))
-    .findLast(Boolean);
+    .find(Boolean);
   const { configMap, secret } = workload.spec.volumes?.find(({ name }) => name === mount?.name) ?? {};
   const source = configMap ? `ConfigMap ${configMap.name}` : secret && `Secret ${secret.secretName}`;
   const evidence = quote('spec', source && `${mount?.mountPath} is a mount of ${source}, which is always read-only`);
@@ -112,12 +135,11 @@ function readOnlyProblem(line: string, { container, workload, field }: Container
 
 function permissionProblem(line: string, subject: ContainerInPod): Problem | undefined {
   const container = subject.container.name;
-  if (
-    !/permission denied|EACCES|operation not permitted/i.test(line) ||
-    /publickey|for (table|schema|database)/.test(line)
-  )
-    return undefined;
-  if (/\b(bind|listen)\b/i.test(line)) return problem('privileged-port', { container });
+  if (!/permission denied|EACCES|operation not permitted/i.test(line) || remoteDenial.test(line)) return undefined;
+  if (/\b(bind|listen)\b/i.test(line) && pathsInLine(line).length === 0) {
+    const port = Number([...line.matchAll(/(?::|\bport |', )(\d+)\b/g)].at(-1)?.[1] ?? 0);
+    return port < firstUnprivilegedPort ? problem('privileged-port', { container }) : undefined;
+  }
   const isPrivilegedCall = /\b(chown|setuid|setgid|setgroups|initgroups|setresuid|switching to)\b|changing ownership/i;
   if (isPrivilegedCall.test(line) && subject.container.securityContext?.capabilities?.drop?.length)
     return problem(
@@ -125,28 +147,32 @@ function permissionProblem(line: string, subject: ContainerInPod): Problem | und
       { container },
       { field: [...subject.field, 'securityContext', 'capabilities'] },
     );
-  // Without a path in the line, the file is probably in a directory that the program was given.
-  const given = [subject.container.workingDir, ...wordsOf(subject.container).slice(1)].join(' ');
-  const mount = pathsIn(/\/[a-z]/i.test(line) ? line : given)
+  const mount = deniedPaths(line, subject)
     .map((path) => mountOf(subject.container, path))
     .find(Boolean);
   if (mount === undefined) return problem('file-permission-denied', { container });
   return problem('volume-permission-denied', { container, path: mount.mountPath }, { field: ['securityContext'] });
 }
 
+/** If a line does not say where the file is, it is probably in a directory that the program was given. */
+function deniedPaths(line: string, { container }: ContainerInPod): string[] {
+  const named = absolutePathsIn(line, container);
+  // System calls without a file fail with "operation not permitted", too.
+  if (named.length > 0 || !/permission denied|EACCES/i.test(line)) return named;
+  const given = [container.workingDir ?? '', ...wordsOf(container).slice(1)].flatMap((word) => word.split(/[\s=]/));
+  return given.flatMap((word) => resolvePath(word, undefined) ?? []).filter((path) => !hasFileExtension(path));
+}
+
 function missingFileProblem(line: string, { container, pod, field }: ContainerInPod): Problem | undefined {
-  if (!/no such file|ENOENT|cannot find module|can't open|file .*(not found|does not exist)/i.test(line))
-    return undefined;
-  // A shell begins the line with its own path.
-  const paths = pathsIn(line.replace(/^\S+sh: /, '')).filter((each) => /[a-z]/i.test(each));
-  const path = /['"]([\w.-]*[./][\w./-]+)['"]/.exec(line)?.[1] ?? paths.at(-1);
+  const [path] = missingFile.test(line) ? pathsInLine(line) : [];
   if (path === undefined || line.includes('.s.PGSQL')) return undefined;
   const hasToken = (pod.spec?.volumes ?? []).some(({ name }) => name.startsWith('kube-api-access'));
   if (path.includes('kubernetes.io/serviceaccount') && !hasToken)
     return problem('token-not-mounted', { container: container.name }, { field: ['automountServiceAccountToken'] });
   const mounts = (container.volumeMounts ?? []).filter(({ name }) => !name.startsWith('kube-api-access'));
   const evidence = quote('spec', ...mounts.map(({ name, mountPath }) => `volume ${name} is mounted at ${mountPath}`));
-  return problem('file-missing', { container: container.name, path }, { field: [...field, 'volumeMounts'], evidence });
+  const details = { field: mounts.length > 0 ? [...field, 'volumeMounts'] : field, evidence };
+  return problem('file-missing', { container: container.name, path }, details);
 }
 
 export interface LoggedProblem {
@@ -163,12 +189,15 @@ export function problemInLog(
   const ofDocker = lines.findLast((line) => /\b127\.0\.0\.11\b/.test(line) && networkFailureIn([line]));
   if (ofDocker !== undefined)
     return { found: problem('docker-resolver', { container: subject.container.name }), line: ofDocker };
-  for (const line of lines.toReversed()) {
+  const lastCodeError = lines.findLastIndex((line) => codeError.test(line));
+  for (const [index, line] of [...lines.entries()].toReversed()) {
+    if (handled.test(line) || servedRequest.test(line)) continue;
     if (remark.test(line) && !/\b(error|fatal|bind)\b/i.test(line)) continue;
     if (networkFailureIn([line])?.address !== undefined) return undefined;
     const plain = line.replace(/.*directory index of "([^"]+)" is forbidden.*/, '$1index.html: no such file');
     const found = logRules.map((rule) => rule(plain, subject, view)).find(Boolean);
-    if (found !== undefined) return { found, line };
+    const wasOptional = index < lastCodeError && (missingFile.test(line) || missingModule.test(line));
+    if (found !== undefined && !wasOptional) return { found, line };
   }
   return undefined;
 }

@@ -1,9 +1,17 @@
 import { type ClusterView } from '../cluster-view';
 import { type Problem, problem, quote } from '../finding';
+import { pathsInLine, resolvePath } from '../logged-paths';
 import { nearName } from '../near-names';
-import { type Files, filesIn, type Mount } from '../settings';
+import { type Files, filesIn, type Mount, wordsOf } from '../settings';
 import { type Container, containersOf, type Workload } from '../workloads';
 import { type ContainerInPod } from './container-in-pod';
+
+export const missingFile =
+  /no such file|ENOENT|NoSuchFileException|cannot find module|can't open|could not find file|access jarfile|\bfile\b.*(not found|does not exist)/i;
+/** Node.js looks for such a module relative to the file that imports it, or in `node_modules`. */
+export const missingImport = /Cannot find (module|package) (?!['"]?\/)/;
+/** These run a script whatever its `#!` line and its line endings are. */
+const tolerantInterpreter = /(^|\/)(python[\d.]*|node|ruby|perl|php)$/;
 
 function hasPath(files: Files, path: string): boolean {
   return [...files.keys()].some((file) => `${file}/`.startsWith(`${path}/`));
@@ -23,8 +31,9 @@ export function mountOf({ volumeMounts = [] }: Container, path: string): Mount |
     .toSorted((a, b) => b.mountPath.length - a.mountPath.length)[0];
 }
 
-export function pathsIn(text: string): string[] {
-  return text.match(/\/[\w./-]*/g) ?? [];
+/** The files that a line names, as far as it is known where they are in the container. The likeliest one is first. */
+export function absolutePathsIn(line: string, { workingDir }: Container): string[] {
+  return pathsInLine(line).flatMap((path) => resolvePath(path, workingDir) ?? []);
 }
 
 function missingSubPaths(
@@ -68,22 +77,35 @@ export function unmountedClaims({ pods }: Workload): Problem[] {
 
 /** The mount that explains a line about a file. */
 export function mountProblem(line: string, subject: ContainerInPod, view: ClusterView): Problem | undefined {
-  if (/is a directory|EISDIR|not a directory/i.test(line))
-    return missingSubPaths(view, subject)[0] ?? mountedAsDirectory(view, subject, line);
-  if (!/no such file|ENOENT|cannot find module|can't open|unable to access|not found/i.test(line)) return undefined;
-  return pathsIn(line)
-    .map((path) => hiddenFileProblem(view, subject, path))
-    .find(Boolean);
+  const { container } = subject;
+  if (/is a directory|EISDIR|not a directory/i.test(line)) {
+    const paths = absolutePathsIn(line, container);
+    // A container runtime names the mount by its path on the node, which ends with the mountPath.
+    const isNamed = (mountPath: string): boolean => paths.some((path) => path.endsWith(mountPath.replace(/\/$/, '')));
+    const subPath = missingSubPaths(view, subject).find(
+      ({ params }) => paths.length === 0 || isNamed(String(params['path'])),
+    );
+    return subPath ?? mountedAsDirectory(view, subject, paths.length === 0 ? hasFileExtension : isNamed);
+  }
+  const isMissing = missingFile.test(line) || /\/\S+: not found$/.test(line);
+  const [written] = isMissing && !missingImport.test(line) ? pathsInLine(line) : [];
+  const path = written && resolvePath(written, container.workingDir);
+  return path ? hiddenFileProblem(view, subject, path) : undefined;
+}
+
+/** `conf.d` is a directory by convention. */
+export function hasFileExtension(path: string): boolean {
+  return /[^/]\.(?!d$)[a-z]\w*$/i.test(path);
 }
 
 /** Without `subPath`, a mount at the path of a file is a directory. */
-function mountedAsDirectory(view: ClusterView, subject: ContainerInPod, line: string): Problem | undefined {
-  const { workload, container, field } = subject;
+function mountedAsDirectory(
+  view: ClusterView,
+  { workload, container, field }: ContainerInPod,
+  isSuspect: (mountPath: string) => boolean,
+): Problem | undefined {
   const mount = container.volumeMounts?.find(
-    (each) =>
-      !each.subPath &&
-      filesIn(view, workload, each) &&
-      (line.includes(each.mountPath) || /\.\w+$/.test(each.mountPath)),
+    (each) => !each.subPath && filesIn(view, workload, each) && isSuspect(each.mountPath),
   );
   return (
     mount &&
@@ -115,7 +137,13 @@ function hiddenFileProblem(view: ClusterView, subject: ContainerInPod, path: str
 /** A script from a ConfigMap whose first line makes the kernel look for the interpreter `/bin/sh\r`. */
 export function lineEndingProblem(view: ClusterView, subject: ContainerInPod): Problem | undefined {
   const { workload, container, field } = subject;
-  const script = pathsIn([...(container.command ?? []), ...(container.args ?? [])].join(' ')).find((path) => {
+  const words = wordsOf(container)
+    .flatMap((word) => word.split(/[\s;&|'"]+/))
+    .filter((word) => word !== '' && !word.startsWith('-'));
+  const paths = words
+    .filter((_, index) => !tolerantInterpreter.test(words[index - 1] ?? ''))
+    .flatMap((word) => resolvePath(word, container.workingDir) ?? []);
+  const script = paths.find((path) => {
     const mount = mountOf(container, path);
     const content = mount && filesIn(view, workload, mount)?.get(pathInVolume(mount, path) ?? '');
     return /^#![^\n]*\r\n/.test(content ?? '');

@@ -88,6 +88,8 @@ function lineBreakProblem({ workload, container, field }: ContainerInPod, view: 
 
 const notSet =
   /not set|unset|required|must (be set|specify)|missing|not defined|undefined|not specified|unbound variable|KeyError|is empty|parameter null/i;
+/** These are about a name in the program's code. */
+const undefinedInCode = /ReferenceError|NameError|undefined (symbol|constant|reference)|properties of undefined/i;
 /** A name without an underscore looks like any word in capitals, so it needs more context. */
 const variableNames = [
   /\b([A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+)\b/,
@@ -98,7 +100,7 @@ const variableNames = [
 export function missingVariableProblem(line: string, subject: ContainerInPod, view: ClusterView): Problem | undefined {
   const { container, field } = subject;
   const name = notSet.test(line) ? variableNames.map((pattern) => pattern.exec(line)?.[1]).find(Boolean) : undefined;
-  if (name === undefined || /^ERR_|_NOT_FOUND$/.test(name)) return undefined;
+  if (name === undefined || /^ERR_|_NOT_FOUND$/.test(name) || undefinedInCode.test(line)) return undefined;
   const variables = variablesOf(view, subject);
   if (variables.some((variable) => variable.name === name && variable.value)) return undefined;
   const similar = nearName(

@@ -632,6 +632,11 @@ export const englishCauses = {
     summary: 'Container "{container}" cannot run {path}: the script has Windows line endings (CRLF).',
     nextStep: 'Convert it with dos2unix, and create its ConfigMap again.',
   },
+  'interpreter-missing': {
+    summary: 'The command of container "{container}" exists, but its interpreter or dynamic linker does not.',
+    nextStep:
+      'For a script, check its #! line, and that it has no Windows line endings. For a binary, link it statically, or use a base image with the C library that it was built for.',
+  },
   'service-link-conflict': {
     summary:
       'Container "{container}" crashes: Service "{service}" sets the variable {variable} to a URL, not a number.',
@@ -689,7 +694,7 @@ export const englishCauses = {
   },
   'module-missing': {
     summary: 'Container "{container}" needs a module or library that is not in its image.',
-    nextStep: 'Add it to the image, and check that no volume hides it.',
+    nextStep: 'Add it to the image or correct its name in the code, and check that no volume hides it.',
   },
   'disk-full': {
     summary: 'Container "{container}" cannot write: its volume or disk is full.',
@@ -735,7 +740,7 @@ export const englishCauses = {
   },
   'file-missing': {
     summary: 'Container "{container}" needs {path}, which does not exist.',
-    nextStep: 'Correct the path or the mountPath, or mount the volume that has the file.',
+    nextStep: 'Correct the path, add the file to the image, or mount a volume that has it at that path.',
   },
   'host-unknown': {
     summary: 'Container "{container}" needs the host "{host}", but no Service has that name.',
