@@ -46,6 +46,14 @@ export interface ListeningSocket {
   readonly isLoopback: boolean;
 }
 
+/** A TCP connection whose SYN has not been answered yet. */
+export interface ConnectionAttempt {
+  /** The IP address as the program has given it, so it may be a cluster IP. */
+  readonly host: string;
+  readonly port: number;
+  readonly retransmissions: number;
+}
+
 /** What could not be read, so that causes in it may be missing. */
 export interface Unread {
   /** `secrets`, `pods/log` */
@@ -57,7 +65,11 @@ export interface Unread {
 }
 
 export interface Inspection {
+  /** The TCP sockets that listen. */
   readonly sockets?: readonly ListeningSocket[];
+  /** The UDP sockets that are not connected. Those of clients are among them, with ephemeral ports. */
+  readonly udpSockets?: readonly ListeningSocket[];
+  readonly connectionAttempts?: readonly ConnectionAttempt[];
   /** How many processes of the running container were OOM-killed. It is read together with the sockets. */
   readonly oomKills?: number;
   readonly response?: HttpOutcome;

@@ -82,6 +82,14 @@ export function listenersOf(view: ClusterView, subject: ContainerOfWorkload, log
   ];
 }
 
+/** The line that announces a UDP listener on a port, if no line has that port with another protocol or with none. */
+export function udpOnlyEvidence(log: readonly string[], port: number): Evidence[] | undefined {
+  const lines = log.filter((line) => new RegExp(`\\b${port}\\b`).test(line));
+  const isUdpOnly = lines.every((line) => /\budp[46]?\b/i.test(line) && !/\btcp/i.test(line));
+  const [line] = announcementsIn(lines);
+  return isUdpOnly && line !== undefined ? quote('log', line) : undefined;
+}
+
 /** The sign that a container accepts connections on a port only from its own pod. */
 export function loopbackEvidence(
   view: ClusterView,

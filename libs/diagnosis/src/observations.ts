@@ -4,8 +4,23 @@ import { isPodReady } from '#pods';
 import { type Evidence, formatRef, refOf } from './cause';
 import { type ClusterView, nameOf, namespaceOf } from './cluster-view';
 import { type Context, type Finding, finding, quote } from './finding';
-import { type ContainerName, type HttpOutcome, isSuccess, type ListeningSocket, type PodRequest } from './inspections';
-import { declaredPorts, type ServicePort, targetPortIn } from './ports';
+import {
+  type ContainerName,
+  type HttpOutcome,
+  type Inspection,
+  isSuccess,
+  type ListeningSocket,
+  type PodRequest,
+} from './inspections';
+import {
+  declaredPorts,
+  hasNoClusterIp,
+  otherProtocol,
+  type Protocol,
+  sendsTo,
+  type ServicePort,
+  targetPortIn,
+} from './ports';
 import { type Of, type Snapshot } from './snapshot';
 import { byAge, type Container, hasLabels, type Workload } from './workloads';
 import { wrongSelectorFinding } from './wrong-selector';
@@ -22,6 +37,7 @@ export interface Endpoint extends PodContainer {
   /** Whether only other workloads of the Service declare the port. */
   readonly isStranger: boolean;
   readonly port: number;
+  readonly protocol: Protocol;
 }
 
 /** The response of a pod, and the change of the request with which the pod accepts it. */
@@ -33,6 +49,8 @@ export interface Exchange {
 
 /** Without a probe, a pod is ready before its program listens. */
 const startSeconds = 10;
+/** Linux gives the sockets of clients this port or a higher one. */
+const firstEphemeralPort = 32_768;
 const meshProxy = /^(istio|linkerd)-proxy$|envoy|^kuma-sidecar$|^consul-dataplane$/;
 
 function statusOf({ pod, container }: PodContainer): DeepReadonly<ContainerStatus> | undefined {
@@ -60,20 +78,37 @@ export function runningContainer(subject: PodContainer): ContainerName | undefin
   return { namespace: namespaceOf(subject.pod), pod: nameOf(subject.pod), container: subject.container.name };
 }
 
-/** The TCP sockets on which the whole pod listens. Undefined if they were not inspected. */
-export function socketsOf(view: ClusterView, subject: PodContainer): readonly ListeningSocket[] | undefined {
+/** The sockets of the whole pod. Undefined if they were not inspected. */
+export function inspectSockets(view: ClusterView, subject: PodContainer): Inspection | undefined {
   const name = runningContainer(subject);
-  return name && view.snapshot.inspect?.({ kind: 'sockets', ...name })?.sockets;
+  return name && view.snapshot.inspect?.({ kind: 'sockets', ...name });
+}
+
+/** The sockets on which the whole pod listens. Undefined if they were not inspected. */
+export function socketsOf(
+  view: ClusterView,
+  subject: PodContainer,
+  protocol: Protocol = 'TCP',
+): readonly ListeningSocket[] | undefined {
+  const inspection = inspectSockets(view, subject);
+  return protocol === 'TCP' ? inspection?.sockets : inspection?.udpSockets;
+}
+
+export function listensOn(view: ClusterView, subject: PodContainer, port: number, protocol: Protocol): boolean {
+  return socketsOf(view, subject, protocol)?.some((socket) => socket.port === port) === true;
 }
 
 export function countOomKills(view: ClusterView, subject: PodContainer): number {
-  const name = runningContainer(subject);
-  return (name && view.snapshot.inspect?.({ kind: 'sockets', ...name })?.oomKills) ?? 0;
+  return inspectSockets(view, subject)?.oomKills ?? 0;
 }
 
-export function socketEvidence(sockets: readonly ListeningSocket[] | undefined): Evidence[] {
-  const addresses = [...new Set(sockets?.map(({ address, port }) => `${address}:${port}`))];
-  return quote('listens', sockets && (addresses.join(', ') || 'on no TCP port'));
+export function socketEvidence(
+  sockets: readonly ListeningSocket[] | undefined,
+  protocol: Protocol = 'TCP',
+): Evidence[] {
+  const suffix = protocol === 'TCP' ? '' : `/${protocol}`;
+  const addresses = [...new Set(sockets?.map(({ address, port }) => `${address}:${port}${suffix}`))];
+  return quote('listens', sockets && (addresses.join(', ') || `on no ${protocol} port`));
 }
 
 export function responseOf(view: ClusterView, subject: PodContainer, request: PodRequest): HttpOutcome | undefined {
@@ -115,14 +150,15 @@ export function exchangeWith(
   return { response, remedy: byHost || namesHost ? 'host' : undefined, evidence: byHost?.evidence ?? evidence };
 }
 
-/** The newest ready pod behind a TCP port of a Service. */
+/** The newest ready pod behind a TCP or UDP port of a Service. */
 export function endpointOf(
   { workloads }: Context,
   service: Of<'Service'>,
   servicePort: ServicePort,
 ): Endpoint | undefined {
   const { selector = {}, type } = service.spec ?? {};
-  if (type === 'ExternalName' || (servicePort.protocol ?? 'TCP') !== 'TCP') return undefined;
+  const { protocol = 'TCP' } = servicePort;
+  if (type === 'ExternalName' || (protocol !== 'TCP' && protocol !== 'UDP')) return undefined;
   const selected = workloads.selectedBy(namespaceOf(service), selector);
   for (const workload of selected) {
     const pod = workload.pods
@@ -143,24 +179,63 @@ export function endpointOf(
       pod,
       container,
       port,
+      protocol,
       isStranger: declaring.length > 0 && !declaring.includes(workload),
     };
   }
   return undefined;
 }
 
+/** A program that has the port of the Service open, but only for the other one of TCP and UDP. */
+export function wrongProtocolFinding({ view }: Context, endpoint: Endpoint): Finding | undefined {
+  const { port, protocol } = endpoint;
+  const actual = otherProtocol[protocol];
+  if (!hasStarted(view, endpoint) || socketsOf(view, endpoint, protocol) === undefined) return undefined;
+  if (listensOn(view, endpoint, port, protocol) || !listensOn(view, endpoint, port, actual)) return undefined;
+  const sockets = socketsOf(view, endpoint, actual)?.filter((socket) => socket.port === port);
+  return otherProtocolFinding(endpoint, socketEvidence(sockets, actual));
+}
+
+/** Undefined if the Service works although the program does not use the protocol of the endpoint. */
+export function otherProtocolFinding(endpoint: Endpoint, evidence: readonly Evidence[]): Finding | undefined {
+  const { service, workload, container, port, protocol } = endpoint;
+  const actual = otherProtocol[protocol];
+  const ports = service.spec?.ports ?? [];
+  // Charts offer a port with both protocols, of which a program may use one.
+  if (hasNoClusterIp(service) || ports.some((each) => sendsTo(workload.spec, each, port, actual))) return undefined;
+  const index = ports.findIndex((each) => sendsTo(workload.spec, each, port, protocol));
+  const isDeclared = declaredPorts(workload.spec).some(
+    (each) => each.containerPort === port && (each.protocol ?? 'TCP') === actual,
+  );
+  return finding(
+    'listens-on-other-protocol',
+    refOf(service),
+    { port, protocol, container: container.name, actual },
+    {
+      field: ['spec', 'ports', Math.max(index, 0), 'protocol'],
+      evidence,
+      affected: [workload.ref],
+      // If the spec shows the same mistake, that cause is enough.
+      symptomOf: isDeclared ? refOf(service) : undefined,
+    },
+  );
+}
+
 /** Why the sockets of a pod accept no connection from its Service. Undefined if they do, or if that is unknown. */
 export function closedPortFinding(context: Context, endpoint: Endpoint): Finding | undefined {
   const { view } = context;
-  const { service, workload, pod, container, port } = endpoint;
+  const { service, workload, pod, container, port, protocol } = endpoint;
   if (!hasStarted(view, endpoint)) return undefined;
   // A service mesh redirects connections to its proxy.
   const all = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
-  const sockets = all.some(({ name }) => meshProxy.test(name)) ? undefined : socketsOf(view, endpoint);
-  if (sockets === undefined) return undefined;
+  const bound = all.some(({ name }) => meshProxy.test(name)) ? undefined : socketsOf(view, endpoint, protocol);
+  if (bound === undefined) return undefined;
+  const wrongProtocol = wrongProtocolFinding(context, endpoint);
+  if (wrongProtocol !== undefined) return wrongProtocol;
+  const sockets = bound.filter((each) => protocol === 'TCP' || each.port === port || each.port < firstEphemeralPort);
   const open = [...new Set(sockets.filter(({ isLoopback }) => !isLoopback).map((each) => each.port))];
   if (open.includes(port)) return undefined;
-  const evidence = socketEvidence(sockets);
+  const evidence = socketEvidence(sockets, protocol);
   if (sockets.some((each) => each.port === port)) {
     const params = { container: container.name, address: `127.0.0.1:${port}` };
     return finding('listens-on-localhost', workload.ref, params, { evidence, affected: [refOf(pod)] });

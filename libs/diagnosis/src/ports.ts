@@ -3,6 +3,10 @@ import { type Container, containersOf, type Spec } from './workloads';
 
 export type ServicePort = NonNullable<NonNullable<Of<'Service'>['spec']>['ports']>[number];
 
+/** The protocols whose sockets an inspection lists. */
+export type Protocol = 'TCP' | 'UDP';
+export const otherProtocol = { TCP: 'UDP', UDP: 'TCP' } as const;
+
 /** Web servers listen on one of these, and people mix them up. */
 export const webPorts: ReadonlySet<number> = new Set([80, 3000, 5000, 8000, 8080]);
 
@@ -14,6 +18,10 @@ export function declaredPorts(spec: Spec): NonNullable<Container['ports']> {
 export function targetPortIn(spec: Spec, { port, targetPort = port }: ServicePort): number | undefined {
   if (typeof targetPort === 'number') return targetPort;
   return declaredPorts(spec).find(({ name }) => name === targetPort)?.containerPort;
+}
+
+export function sendsTo(spec: Spec, servicePort: ServicePort, podPort: number, protocol: Protocol): boolean {
+  return targetPortIn(spec, servicePort) === podPort && (servicePort.protocol ?? 'TCP') === protocol;
 }
 
 /** Whether a value, such as the command and the variables of a container, has the number as a word. */

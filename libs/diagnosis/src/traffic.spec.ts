@@ -2,6 +2,7 @@ import { type Container } from '#api';
 import { type KubernetesObject } from '#machinery';
 import { traceConnection } from './connection';
 import { diagnose } from './diagnose';
+import { type Inspection } from './inspections';
 import { type ContainerLog, neededResources, type Snapshot } from './snapshot';
 import { traceUrl } from './url';
 
@@ -266,4 +267,65 @@ it.each([
   const event = { involvedObject, reason: 'MachinePortInUse', message: 'Port 22/TCP', lastTimestamp: ago(seconds) };
   const git = object('Service', 'git', { spec: { externalIPs: ['192.0.2.1'], ports: [{ port }] } });
   expect(idsOf(diagnose(snapshot([git, object('Event', 'conflict', event)])))).toEqual(causes);
+});
+
+describe('protocols', () => {
+  const on = (...ports: number[]) => ports.map((port) => ({ address: '0.0.0.0', port, isLoopback: false }));
+  const udpOnly = { sockets: [], udpSockets: on(8125) };
+  const tcpOnly = { sockets: on(8125), udpSockets: on(40_000) };
+  const both = { sockets: on(8125), udpSockets: on(8125) };
+  const tcp = { port: 8125 };
+  const udp = { port: 8125, protocol: 'UDP' };
+  const declaring = (protocol: string) => ({ ports: [{ name: 'stats', containerPort: 8125, protocol }] });
+  const probed = { readinessProbe: { httpGet: { port: 8086 } } };
+
+  it.each<[string, object[], Inspection, Partial<Container>, string[]]>([
+    ['a UDP program behind a TCP port', [tcp], udpOnly, declaring('TCP'), ['listens-on-other-protocol']],
+    ['a TCP program behind a UDP port', [udp], tcpOnly, {}, ['listens-on-other-protocol']],
+    [
+      'a wrong protocol beside a port that works',
+      [{ port: 8086 }, tcp],
+      { ...udpOnly, sockets: on(8086) },
+      probed,
+      ['listens-on-other-protocol'],
+    ],
+    ['a mismatch that the spec shows, too', [tcp], udpOnly, declaring('UDP'), ['service-protocol-mismatch']],
+    ['a UDP program on another port', [{ ...udp, port: 8126 }], udpOnly, {}, ['listens-on-other-port']],
+    ['a program with both protocols', [tcp], both, {}, []],
+    ['a Service with both protocols', [tcp, udp], { ...udpOnly, sockets: on(9102) }, {}, []],
+    ['a wrong declaration of a port that works', [udp], udpOnly, declaring('TCP'), []],
+    [
+      'a wrong declaration of a port that is found by name',
+      [{ ...udp, targetPort: 'stats' }],
+      udpOnly,
+      declaring('TCP'),
+      ['service-protocol-mismatch'],
+    ],
+  ])('judges %s', (_name, ports, inspection, container, ids) => {
+    const known = snapshot([pod('web', container), service({ ports })]);
+    expect(idsOf(diagnose({ ...known, inspect: () => inspection }))).toEqual(ids);
+  });
+
+  it.each([
+    [['listening on udp://0.0.0.0:8125'], ['listens-on-other-protocol']],
+    [['listening on udp://0.0.0.0:8125', 'listening on tcp://0.0.0.0:8125'], []],
+  ])('judges a TCP port without an inspection by the log %j', (lines, ids) => {
+    expect(idsOf(diagnose(snapshot([pod('web'), service({ ports: [tcp] })], log('web', lines))))).toEqual(ids);
+  });
+
+  it('finds a TCP probe of a UDP port', () => {
+    const containerStatuses = [{ name: 'main', state: { running: { startedAt: ago(600) } } }];
+    const server = {
+      ...pod('web', { readinessProbe: { tcpSocket: { port: 8125 } } }),
+      status: { phase: 'Running', containerStatuses },
+    };
+    const event = object('Event', 'probe', {
+      involvedObject: { kind: 'Pod', namespace: 'shop', name: 'web' },
+      reason: 'Unhealthy',
+      message: 'Readiness probe failed: connect: connection refused',
+      lastTimestamp: ago(1),
+    });
+    const known = snapshot([server, event], log('web', []));
+    expect(idsOf(diagnose({ ...known, inspect: () => udpOnly }))).toEqual(['probe-wrong-protocol']);
+  });
 });

@@ -332,6 +332,10 @@ export const chinese: Catalogue = {
       summary: 'Service 将流量发往端口 {port}（targetPort），但其 Pod 声明的是 {declared}。',
       nextStep: '请将 targetPort 设为容器监听的端口。',
     },
+    'listens-on-other-protocol': {
+      summary: 'Service 向端口 {port} 发送 {protocol}，但容器“{container}”在该端口只监听 {actual}。',
+      nextStep: '请在 Service 的端口和容器的端口上都设置 protocol: {actual}。',
+    },
     'listens-on-other-port': {
       summary: 'Service 将流量发往端口 {port}（targetPort），但容器“{container}”监听的是 {actual}。',
       nextStep: '请将 targetPort 设为 {actual}，或让程序监听 {port}。',
@@ -717,6 +721,10 @@ export const chinese: Catalogue = {
     'probe-wrong-port': {
       summary: '容器“{container}”的 {probe} 在端口 {port} 上失败；容器使用的是 {declared}。',
       nextStep: '请探测容器监听的端口。',
+    },
+    'probe-wrong-protocol': {
+      summary: '{probe} 连接 TCP 端口 {port}，但容器“{container}”在该端口只监听 UDP。',
+      nextStep: '探针不能使用 UDP。请探测程序的某个 TCP 端口，或使用 exec 探针。',
     },
     'probe-wrong-path': {
       summary: '容器“{container}”的 {probe} 失败：{path} 返回状态码 {status}。',

@@ -3,8 +3,16 @@ import { isPodReady } from '#pods';
 import { refOf } from '../cause';
 import { namespaceOf } from '../cluster-view';
 import { type Context, type Finding, finding, quote } from '../finding';
-import { type Listener, listenersOf, loopbackEvidence } from '../listening';
-import { closedPortFinding, type Endpoint, endpointOf, hasStarted, socketsOf } from '../observations';
+import { type Listener, listenersOf, loopbackEvidence, udpOnlyEvidence } from '../listening';
+import {
+  closedPortFinding,
+  type Endpoint,
+  endpointOf,
+  hasStarted,
+  otherProtocolFinding,
+  socketsOf,
+  wrongProtocolFinding,
+} from '../observations';
 import { hasNoClusterIp, mentionsPort, targetPortIn, webPorts } from '../ports';
 import { ongoingRefusals, type Refusal } from '../refusals';
 import { wordsOf } from '../settings';
@@ -48,25 +56,53 @@ function* unprobedServers({ view, workloads }: Context): Iterable<UnprobedServer
 }
 
 /** The node reaches the pod on this port, so its sockets need no inspection. */
-function isProbed({ container: { readinessProbe, ports }, port }: Endpoint): boolean {
+function isProbed({ container: { readinessProbe, ports }, port, protocol }: Endpoint): boolean {
+  if (protocol !== 'TCP') return false;
   const probed = (readinessProbe?.httpGet ?? readinessProbe?.tcpSocket ?? readinessProbe?.grpc)?.port;
   return probed !== undefined && (ports?.find(({ name }) => name === probed)?.containerPort ?? probed) === port;
+}
+
+function endpointsOf(context: Context, service: Of<'Service'>): Endpoint[] {
+  if (hasNoClusterIp(service)) return [];
+  return (service.spec?.ports ?? []).flatMap((port) => endpointOf(context, service, port) ?? []);
 }
 
 /** Services often have unused ports, and stand in front of workers that serve nothing. Neither is reported. */
 function* socketFindings(context: Context): Iterable<Finding> {
   for (const service of context.view.live('Service')) {
-    const endpoints = (service.spec?.ports ?? []).flatMap((port) => endpointOf(context, service, port) ?? []);
-    if (hasNoClusterIp(service) || endpoints.some(isProbed)) continue;
+    const endpoints = endpointsOf(context, service);
+    if (endpoints.some(isProbed)) continue;
     const closed = endpoints.map((endpoint) => closedPortFinding(context, endpoint));
-    const [first] = closed;
-    if (first !== undefined && first.id !== 'target-port-closed' && closed.every(Boolean)) yield first;
+    // Beside a port with the wrong protocol, the other ports may be merely unused.
+    if (!closed.every(Boolean) || closed.some((found) => found?.id === 'listens-on-other-protocol')) continue;
+    const first = closed.find((found) => found?.id !== 'target-port-closed');
+    if (first !== undefined) yield first;
   }
+}
+
+/** A port that the program has open is in use, so its wrong protocol counts even if the other ports of the Service work. */
+function* protocolFindings(context: Context): Iterable<Finding> {
+  const { view } = context;
+  for (const endpoint of view.live('Service').flatMap((service) => endpointsOf(context, service))) {
+    if (isProbed(endpoint)) continue;
+    const isInspected = hasStarted(view, endpoint) && socketsOf(view, endpoint) !== undefined;
+    const found = isInspected ? wrongProtocolFinding(context, endpoint) : loggedProtocolFinding(context, endpoint);
+    if (found !== undefined) yield found;
+  }
+}
+
+/** A program may listen on TCP without logging it, so this is a warning. */
+function loggedProtocolFinding({ view }: Context, endpoint: Endpoint): Finding | undefined {
+  const { pod, container, port, protocol } = endpoint;
+  const evidence = protocol === 'TCP' ? udpOnlyEvidence(view.logOf(pod, container.name), port) : undefined;
+  const found = evidence && otherProtocolFinding(endpoint, evidence);
+  return found && { ...found, severity: 'warning' };
 }
 
 /** Compares where servers listen with where their Services send. Without their sockets, their logs and settings have to tell. */
 export function* listenerFindings(context: Context): Iterable<Finding> {
   yield* socketFindings(context);
+  yield* protocolFindings(context);
   const refusals = ongoingRefusals(context);
   for (const server of unprobedServers(context)) {
     const isInspected = !hasNoClusterIp(server.service) && hasStarted(context.view, server);

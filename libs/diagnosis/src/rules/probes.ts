@@ -4,7 +4,7 @@ import { type Problem, problem, quote } from '../finding';
 import { type ListeningSocket } from '../inspections';
 import { listenersOf, loopbackEvidence } from '../listening';
 import { likelyName } from '../near-names';
-import { type Exchange, exchangeWith, socketEvidence, socketsOf } from '../observations';
+import { type Exchange, exchangeWith, listensOn, socketEvidence, socketsOf } from '../observations';
 import { configuredPorts, mentionsPort, webPorts } from '../ports';
 import { mountedFiles, variablesOf } from '../settings';
 import { type Container, containersOf, type Workload } from '../workloads';
@@ -170,6 +170,10 @@ function refusalProblem(
   const link = log.find((line) => /listen|running|serving/i.test(line) && line.includes(`localhost:${port}`));
   const evidence = link ? quote('log', link) : loopbackEvidence(view, subject, log, port);
   const onPort = sockets?.filter((each) => each.port === port);
+  if (onPort?.length === 0 && listensOn(view, subject, port, 'UDP')) {
+    const params = { probe: name, container: container.name, port };
+    return problem('probe-wrong-protocol', params, { field: [...subject.field, name] });
+  }
   if (onPort ? onPort.length > 0 && onPort.every(({ isLoopback }) => isLoopback) : evidence !== undefined)
     return problem('listens-on-localhost', { container: container.name, address: `127.0.0.1:${port}` }, { evidence });
   const listeners = listenersOf(view, subject, log);

@@ -55,7 +55,7 @@ export function forwardingOf(
   const service = context.view.find('Service', backend.namespace, backend.service);
   const port = service && findServicePort(service, backend.port ?? 0);
   const endpoint = port && endpointOf(context, service, port);
-  if (endpoint === undefined) return undefined;
+  if (endpoint?.protocol !== 'TCP') return undefined;
   const annotations = Object.entries({ ...route.metadata?.annotations, ...service?.metadata?.annotations });
   const named =
     annotations.find(([key]) => /backend-protocol$|serversscheme$/.test(key))?.[1] ?? port?.appProtocol ?? 'http';

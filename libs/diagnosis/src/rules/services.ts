@@ -3,6 +3,7 @@ import { formatRef, refOf } from '../cause';
 import { type ClusterView, formatLabels, maximumHintCandidates, nameOf, namespaceOf } from '../cluster-view';
 import { type Context, type Finding, type Problem, problem, quote } from '../finding';
 import { likelyName, nearName, nearSelector } from '../near-names';
+import { endpointOf, listensOn } from '../observations';
 import {
   configuredPorts,
   declaredPorts,
@@ -73,7 +74,7 @@ function* serviceProblems(context: Context, service: Of<'Service'>): Iterable<Pr
   if (hasNoClusterIp(service)) return;
   yield* mixedReleases(context.view, service, servers);
   for (const [index, port] of ports.entries()) {
-    const found = portProblem(context.view, service, port, servers);
+    const found = portProblem(context, service, port, servers);
     if (found !== undefined)
       yield wrongSelectorFinding(context, service) ?? { field: ['spec', 'ports', index, 'targetPort'], ...found };
   }
@@ -154,15 +155,27 @@ function closestWorkload(workloads: readonly Workload[], selector: Labels, name:
 }
 
 function portProblem(
-  view: ClusterView,
+  context: Context,
   service: Of<'Service'>,
   port: ServicePort,
   servers: readonly Workload[],
 ): Problem | undefined {
+  const { view } = context;
   const { targetPort = port.port, protocol = 'TCP' } = port;
   const affected = servers.map(({ ref }) => ref);
   // A mutating webhook may add containers and ports that the template lacks.
   const declared = servers.flatMap(({ spec, pods }) => [spec, pods[0]?.spec ?? spec].flatMap(declaredPorts));
+  const protocols = declared
+    .filter(({ name, containerPort }) => containerPort === targetPort || name === targetPort)
+    .map((each) => each.protocol ?? 'TCP');
+  const hasTwin = service.spec?.ports?.some((other) => other !== port && other.port === port.port);
+  if (protocols.length > 0 && !protocols.includes(protocol) && !hasTwin && !isServed(context, service, port)) {
+    return problem(
+      'service-protocol-mismatch',
+      { protocol, port: targetPort, declared: protocols[0] ?? '' },
+      { affected },
+    );
+  }
   if (typeof targetPort === 'string') {
     const names = [...new Set(declared.flatMap(({ name }) => name ?? []))];
     if (names.includes(targetPort)) return undefined;
@@ -173,17 +186,6 @@ function portProblem(
       ? 'warning'
       : 'critical';
     return problem('target-port-name-unknown', { port: targetPort }, { suggestion, severity, affected });
-  }
-  const protocols = declared
-    .filter(({ containerPort }) => containerPort === targetPort)
-    .map((each) => each.protocol ?? 'TCP');
-  const hasTwin = service.spec?.ports?.some((other) => other !== port && other.port === port.port);
-  if (protocols.length > 0 && !protocols.includes(protocol) && !hasTwin) {
-    return problem(
-      'service-protocol-mismatch',
-      { protocol, port: targetPort, declared: protocols[0] ?? '' },
-      { affected },
-    );
   }
   const strangers = servers.filter((server) => !isBatch(server) && listensElsewhere(view, server, service, targetPort));
   const [stranger] = strangers;
@@ -196,6 +198,12 @@ function portProblem(
     );
   }
   return problem('target-port-mismatch', { port: targetPort, declared: knownPorts(stranger).join(', ') }, { affected });
+}
+
+/** The declared protocol of a port matters only if the Service refers to the port by name. Otherwise the sockets decide. */
+function isServed(context: Context, service: Of<'Service'>, port: ServicePort): boolean {
+  const endpoint = typeof port.targetPort === 'string' ? undefined : endpointOf(context, service, port);
+  return endpoint !== undefined && listensOn(context.view, endpoint, endpoint.port, endpoint.protocol);
 }
 
 /** The ports that the containers declare. If they declare none, the ports in their commands and web probes. */

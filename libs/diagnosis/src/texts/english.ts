@@ -373,6 +373,10 @@ export const englishCauses = {
     summary: 'The Service sends traffic to port {port} (targetPort), but its pods declare {declared}.',
     nextStep: 'Set targetPort to the port on which the container listens.',
   },
+  'listens-on-other-protocol': {
+    summary: 'The Service sends {protocol} to port {port}, but container "{container}" listens there only on {actual}.',
+    nextStep: 'Set protocol: {actual} on the port of the Service and on the port of the container.',
+  },
   'listens-on-other-port': {
     summary: 'The Service sends traffic to port {port} (targetPort), but container "{container}" listens on {actual}.',
     nextStep: 'Set targetPort to {actual}, or make the program listen on {port}.',
@@ -781,6 +785,10 @@ export const englishCauses = {
   'probe-wrong-port': {
     summary: 'The {probe} of container "{container}" fails on port {port}; the container uses {declared}.',
     nextStep: 'Probe the port on which the container listens.',
+  },
+  'probe-wrong-protocol': {
+    summary: 'The {probe} connects to TCP port {port}, but container "{container}" listens there only on UDP.',
+    nextStep: 'Probes cannot use UDP. Probe a TCP port of the program, or use an exec probe.',
   },
   'probe-wrong-path': {
     summary: 'The {probe} of container "{container}" fails: {path} responds with status {status}.',
