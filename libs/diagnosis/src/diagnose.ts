@@ -3,6 +3,7 @@ import { withLastChange } from './changes';
 import { type Context, contextOf, type Finding } from './finding';
 import { rootCauses } from './root-causes';
 import { autoscalerFindings } from './rules/autoscalers';
+import { hangingConnectionFindings } from './rules/blocked-connections';
 import { deletionFindings } from './rules/deletions';
 import { customResourceFindings, extensionFindings } from './rules/extensions';
 import { listenerFindings } from './rules/listeners';
@@ -27,6 +28,7 @@ const rules: readonly ((context: Context) => Iterable<Finding>)[] = [
   routeFindings,
   pathPrefixFindings,
   policyFindings,
+  hangingConnectionFindings,
   autoscalerFindings,
   rbacFindings,
   extensionFindings,

@@ -22,8 +22,8 @@ export interface Peer {
 export interface Connection {
   readonly from: Peer;
   readonly to: Peer;
-  /** The port of the pod. */
-  readonly port: number;
+  /** The port of the pod. If it is unknown, every port of a rule counts as a match. */
+  readonly port?: number;
   readonly protocol: string;
 }
 
@@ -93,7 +93,7 @@ export function likeliestCulprit(policies: readonly Policy[], direction: Directi
 
 function matchesPort({ port, endPort, protocol = 'TCP' }: Rule['ports'][number], connection: Connection): boolean {
   if (protocol !== connection.protocol) return false;
-  if (port === undefined) return true;
+  if (port === undefined || connection.port === undefined) return true;
   if (typeof port === 'number') return port <= connection.port && connection.port <= (endPort ?? port);
   return declaredPorts(connection.to.spec).some(
     ({ name, containerPort }) => name === port && containerPort === connection.port,

@@ -13,6 +13,8 @@ export interface Snapshot {
   readonly certificates?: readonly TlsCertificate[];
   /** Returns undefined if the request has not been carried out. `investigate` then does so, and runs the rules again. */
   readonly inspect?: (request: InspectionRequest) => Inspection | undefined;
+  /** Asks for pods in a namespace that was not read. `investigate` adds them to `objects`, and runs the rules again. */
+  readonly wantPods?: (query: PodQuery) => void;
   /** Milliseconds since the epoch. */
   readonly now: number;
   /** No container really runs, so a ready pod proves nothing about its probes. */
@@ -21,6 +23,13 @@ export interface Snapshot {
 
 /** Stands for a value of a Secret that is one line with a line break at its end. */
 export const lineBreakMark = '\n';
+
+export interface PodQuery {
+  /** Absent: the whole cluster. */
+  readonly namespace?: string;
+  readonly labelSelector?: string;
+  readonly fieldSelector?: string;
+}
 
 export interface ListScope {
   readonly kind: string;

@@ -310,7 +310,8 @@ export const chinese: Catalogue = {
     },
     'ingress-blocked': {
       summary: 'NetworkPolicy 阻止了从 {from} 到 {to} 端口 {port} 的入站流量。',
-      nextStep: '请为这些 Pod 和该端口添加入站规则。其他命名空间中的对端需要 namespaceSelector。',
+      nextStep:
+        '请为这些 Pod 和该端口添加入站规则。其他命名空间中的对端需要 namespaceSelector。使用 Compose 时，请让两个服务加入同一网络；两个项目必须为该网络设置相同的 name。',
     },
     'policy-selector-typo': {
       summary: 'NetworkPolicy 的选择器 {selector} 不匹配任何 Pod。',
@@ -786,6 +787,10 @@ export const chinese: Catalogue = {
     'connection-fails': {
       summary: '容器“{container}”无法连接 {address}。',
       nextStep: '请检查该地址，以及服务器是否在 0.0.0.0 的该端口上监听。',
+    },
+    'connection-hangs': {
+      summary: '容器“{container}”尝试连接 {address}，但没有得到应答。',
+      nextStep: '请检查地址是否正确、其主机是否在运行。防火墙或你无权读取的 NetworkPolicy 可能丢弃了数据包。',
     },
     'request-fails': {
       summary: '容器“{container}”已就绪，但直接发给它的请求失败。',

@@ -30,14 +30,17 @@ export interface GatherOptions {
   readonly now: number;
 }
 
+export type PodQuery = Parameters<NonNullable<Snapshot['wantPods']>>[0];
+
 export interface Gathered extends Snapshot {
   readonly unread: readonly Unread[];
 }
 
-/** Objects refer to these kinds across namespaces, so they are read in the whole cluster if that is allowed. */
-const sharedKinds = new Set(['Service', 'Gateway']);
+/** These kinds matter to objects in other namespaces, so they are read in the whole cluster if that is allowed. */
+const sharedKinds = new Set(['Service', 'Gateway', 'NetworkPolicy']);
 /** Helm's releases are large, and no pod refers to them. */
 const fieldSelectors: Readonly<Record<string, string>> = { Secret: 'type!=helm.sh/release.v1' };
+const podResource: NeededResource = { kind: 'Pod', apiVersion: 'v1', plural: 'pods', namespaced: true };
 const pageSize = 1000;
 const parallelReads = 8;
 const logQuery = { tailLines: 30, limitBytes: 32_768, timestamps: 'true' };
@@ -115,6 +118,16 @@ export class SnapshotReader {
     }
   }
 
+  /** Adds some pods to `objects`, but not their namespace to `listed`. */
+  async readPods({ namespace, ...selectors }: PodQuery): Promise<void> {
+    try {
+      for (const pod of await this.readPages(podResource, namespace, selectors)) this.objects.push(pod);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      this.noteUnread('pods', namespace, error);
+    }
+  }
+
   /** @returns the error that prevents reading the list */
   private async readList(resource: NeededResource, namespace?: string): Promise<ApiError | undefined> {
     try {
@@ -129,13 +142,17 @@ export class SnapshotReader {
     }
   }
 
-  private async readPages(resource: NeededResource, namespace: string | undefined): Promise<KubernetesObject[]> {
+  private async readPages(
+    resource: NeededResource,
+    namespace: string | undefined,
+    selectors: Omit<PodQuery, 'namespace'> = {},
+  ): Promise<KubernetesObject[]> {
     const root = resource.apiVersion === 'v1' ? '/api/v1' : `/apis/${resource.apiVersion}`;
     const scope = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
     const objects: KubernetesObject[] = [];
     let token: string | undefined;
     do {
-      const query = { limit: pageSize, continue: token, fieldSelector: fieldSelectors[resource.kind] };
+      const query = { limit: pageSize, continue: token, fieldSelector: fieldSelectors[resource.kind], ...selectors };
       const page = (await this.get(
         withQuery(`${root}${scope}/${resource.plural}`, query),
       )) as ObjectList<KubernetesObject>;

@@ -1,7 +1,15 @@
 import { setTimeout } from 'node:timers/promises';
-import { type Inspection, type InspectionRequest, isSuccess, type Snapshot, type Unread } from '#diagnosis';
+import {
+  type Inspection,
+  type InspectionRequest,
+  isSuccess,
+  refKey,
+  refOf,
+  type Snapshot,
+  type Unread,
+} from '#diagnosis';
 import { isPodActive, isPodReady } from '#pods';
-import { type Client, type Gathered, SnapshotReader } from './gather';
+import { type Client, type Gathered, type PodQuery, SnapshotReader } from './gather';
 
 /** Carries out a request within the time. It must not reject. */
 export type Inspector = (request: InspectionRequest, timeoutMs: number) => Promise<Inspection>;
@@ -25,10 +33,12 @@ const roundMs = 600;
 /** Requests that follow from a result keep a reserve. */
 const mostAtFirst = 24;
 const mostInspections = 40;
+const mostPodQueries = 16;
 
 /**
- * Runs an analysis, carries out the inspections that its rules ask for, and repeats until they ask for nothing new or the time is up.
- * @param inspector absent: the analysis runs once, on objects and logs alone
+ * Runs an analysis, carries out the inspections and reads the pods that its rules ask for, and repeats until they ask for nothing new or
+ * the time is up.
+ * @param inspector absent: the analysis has only objects and logs
  */
 export async function investigate<T>(
   client: Client,
@@ -41,6 +51,7 @@ export async function investigate<T>(
   const reader = new SnapshotReader(client);
   const started = new Map<string, Promise<void>>();
   const skipped = new Set<string>();
+  const queried = new Set<string>();
   const known = new Map<string, Inspection>();
   const logs = new Map(gathered.logs?.map((log) => [`${log.namespace}/${log.pod}/${log.container}`, log]));
   const carryOut = async (key: string, request: InspectionRequest, timeoutMs: number): Promise<void> => {
@@ -61,17 +72,39 @@ export async function investigate<T>(
       if (!started.has(key) && !skipped.has(key)) wanted.set(key, request);
       return known.get(key);
     };
-    const result = analyze({ ...gathered, logs: [...logs.values()], inspect: inspector && inspect });
+    const queries: PodQuery[] = [];
+    const wantPods = (query: PodQuery): void => {
+      const key = JSON.stringify(query);
+      if (!queried.has(key) && queried.size < mostPodQueries) queries.push(query);
+      queried.add(key);
+    };
+    const objects = withPods(gathered.objects, reader.objects);
+    const result = analyze({ ...gathered, objects, logs: [...logs.values()], inspect: inspector && inspect, wantPods });
     const timeoutMs = Math.floor(deadline - performance.now());
     const room = timeoutMs < shortestMs ? 0 : started.size === 0 ? mostAtFirst : mostInspections - started.size;
     [...wanted].forEach(([key, request], index) => {
       if (index < room) started.set(key, carryOut(key, request, timeoutMs));
       else skipped.add(key);
     });
-    if (known.size === started.size) return { ...result, ...coverageOf(gathered, [...known.values()], skipped.size) };
+    if (queries.length > 0) {
+      await Promise.all(queries.map((query) => reader.readPods(query)));
+      continue;
+    }
+    if (known.size === started.size) {
+      const unread = [...gathered.unread, ...reader.unread.filter(({ resource }) => resource === 'pods')];
+      return { ...result, ...coverageOf({ ...gathered, unread }, [...known.values()], skipped.size) };
+    }
     for (const before = known.size; known.size === before;)
       await Promise.race([Promise.all(started.values()), setTimeout(roundMs, undefined, { ref: false })]);
   }
+}
+
+/** Adds each pod once, although several queries may have found it. */
+function withPods(objects: Snapshot['objects'], pods: Snapshot['objects']): Snapshot['objects'] {
+  if (pods.length === 0) return objects;
+  const added = new Map(pods.map((pod) => [refKey(refOf(pod)), pod]));
+  for (const object of objects) added.delete(refKey(refOf(object)));
+  return [...objects, ...added.values()];
 }
 
 function coverageOf({ objects, logs = [], unread }: Gathered, done: readonly Inspection[], skipped: number): Coverage {

@@ -1,24 +1,24 @@
 import { IPv4 } from 'ipaddr.js';
 import { isPodReady } from '#pods';
 import { type Address, configuredAddresses, mentionedAddresses, serviceAt, serviceNamed } from '../addresses';
-import { formatRef, refOf } from '../cause';
+import { refOf } from '../cause';
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
 import { type Context, type Finding, finding, type Problem, problem, quote } from '../finding';
 import { likelyName, nearName } from '../near-names';
 import { type NetworkFailure, networkFailureIn } from '../network-failures';
 import { closedPortFinding, endpointOf } from '../observations';
+import { isInBlock, peerOf } from '../policies';
 import {
-  blockingPolicies,
-  compareRules,
-  type Connection,
-  type Direction,
-  isInBlock,
-  likeliestCulprit,
-  peerOf,
-} from '../policies';
-import { declaredPorts, findServicePort, formatServicePorts, hasNoClusterIp, targetPortIn } from '../ports';
+  declaredPorts,
+  findServicePort,
+  formatServicePorts,
+  hasNoClusterIp,
+  type ServicePort,
+  targetPortIn,
+} from '../ports';
 import { type Of } from '../snapshot';
 import { containersOf, hasLabels, type Spec, type Workload } from '../workloads';
+import { blockedAtAddress, blockedAtService } from './blocked-connections';
 import { type ContainerInPod } from './container-in-pod';
 import { decisiveLine } from './log-lines';
 import { dnsBlockedFinding, hasDnsOnNodes } from './network-policies';
@@ -29,30 +29,6 @@ type ClientProblem = Problem & Partial<Finding>;
 
 export function usesNodeDns({ dnsPolicy = 'ClusterFirst', hostNetwork }: Spec): boolean {
   return dnsPolicy === 'Default' || (dnsPolicy === 'ClusterFirst' && hostNetwork === true);
-}
-
-export function blockedFinding(
-  view: ClusterView,
-  direction: Direction,
-  connection: Connection,
-  from: Workload,
-  to: Workload,
-): Finding | undefined {
-  const policies = blockingPolicies(view, direction, connection);
-  const policy = likeliestCulprit(policies, direction);
-  if (policy === undefined) return undefined;
-  const params = { from: formatRef(from.ref), to: formatRef(to.ref), port: connection.port };
-  return finding(direction === 'Egress' ? 'egress-blocked' : 'ingress-blocked', refOf(policy), params, {
-    field: ['spec', direction.toLowerCase()],
-    evidence: quote(
-      'spec',
-      `NetworkPolicies: ${policies.map(nameOf).join(', ')}`,
-      ...compareRules(policy, direction, connection),
-    ),
-    affected: [from.ref, to.ref],
-    // A misspelled selector or blocked DNS in the same policy is the more precise cause.
-    symptomOf: refOf(policy),
-  });
 }
 
 export function portMissing(service: Of<'Service'>, port: string | number): Problem {
@@ -70,22 +46,23 @@ function obstacleTo(
   service: Of<'Service'>,
   wanted?: number,
 ): ClientProblem | undefined {
-  const { view } = context;
   if (usesNodeDns(client.spec)) return problem('dns-policy-wrong', {}, { field: ['dnsPolicy'] });
-  const ports = service.spec?.ports ?? [];
-  const port = wanted === undefined ? (ports.length === 1 ? ports[0] : undefined) : findServicePort(service, wanted);
-  if (port === undefined)
-    return wanted === undefined || hasNoClusterIp(service) ? undefined : portMissing(service, wanted);
+  const port = usedPort(service, wanted);
+  if (port === undefined && wanted !== undefined && !hasNoClusterIp(service)) return portMissing(service, wanted);
   const [server] = serversOf(context, service);
-  const podPort = server && targetPortIn(server.spec, port);
-  if (server === undefined || server === client || podPort === undefined) return undefined;
-  if (service.spec?.clusterIP === 'None' && wanted === port.port && wanted !== podPort)
+  if (server === client) return undefined;
+  const podPort = server && port && targetPortIn(server.spec, port);
+  const isUnmapped = service.spec?.clusterIP === 'None' && wanted === port?.port && wanted !== podPort;
+  if (isUnmapped && wanted !== undefined && podPort !== undefined)
     return problem('headless-port-unmapped', { name: nameOf(service), port: wanted, target: podPort });
-  const connection = { from: peerOf(client), to: peerOf(server), port: podPort, protocol: port.protocol ?? 'TCP' };
-  return (
-    blockedFinding(view, 'Egress', connection, client, server) ??
-    blockedFinding(view, 'Ingress', connection, client, server)
-  );
+  return blockedAtService(context, client, service, wanted);
+}
+
+/** The port of a Service that an address means. An address without a port means the only one. */
+function usedPort(service: Of<'Service'>, wanted: number | undefined): ServicePort | undefined {
+  if (wanted !== undefined) return findServicePort(service, wanted);
+  const [first, ...others] = service.spec?.ports ?? [];
+  return others.length === 0 ? first : undefined;
 }
 
 /** A Service with a similar name, or the full name of the only Service with that name in another namespace. */
@@ -114,7 +91,12 @@ export function* configuredDependencyProblems(context: Context, workload: Worklo
       // The address of a workload's own Service often stands next to the port on which it listens.
       if (service && serversOf(context, service).includes(workload)) continue;
       const obstacle = service && obstacleTo(context, workload, service, address.port);
-      if (obstacle !== undefined) yield { ...details, ...obstacle };
+      // The services of a Compose project often share an env file, also those that its networks keep apart on purpose.
+      const mayBeIntended =
+        obstacle?.object?.kind === 'NetworkPolicy' &&
+        target.namespace === workload.namespace &&
+        !(service && usedPort(service, address.port));
+      if (obstacle !== undefined && !mayBeIntended) yield { ...details, ...obstacle };
       const suggestion = view.isMissing('Service', target.namespace, target.name)
         ? otherHost(view, target.namespace, target.name)
         : undefined;
@@ -200,10 +182,9 @@ function addressProblem(
     return problem('host-unknown', { container: container.name, host }, { suggestion });
   }
   const service = serviceAt(view, workload.namespace, host);
-  if (service === undefined) return undefined;
+  if (service === undefined) return blockedAtAddress(context, workload, { host, port });
   if (staysEmpty(context, service)) return finding('service-without-endpoints', refOf(service), {});
-  const ports = service.spec?.ports ?? [];
-  const used = port === undefined && ports.length === 1 ? ports[0] : findServicePort(service, port ?? 0);
+  const used = usedPort(service, port);
   const endpoint = used && endpointOf(context, service, used);
   return (
     obstacleTo(context, workload, service, port) ??

@@ -33,6 +33,8 @@ export function* policyFindings(context: Context): Iterable<Finding> {
   for (const service of view.live('Service')) yield* servicePortFindings(context, service);
   for (const policy of view.live('NetworkPolicy').filter((one) => !isTeamPolicy(one))) {
     const namespace = namespaceOf(policy);
+    // Of another namespace, the snapshot may have the policies and only some of the pods.
+    if (!view.knows('Pod', namespace)) continue;
     for (const { labels, field } of podSelectorsOf(policy)) {
       if (Object.keys(labels).length === 0 || workloads.selectedBy(namespace, labels).length > 0) continue;
       // A policy may be written for pods that come later, so only a likely misspelling counts.

@@ -34,7 +34,7 @@ const databaseLogin =
 /** How PostgreSQL itself begins a line. */
 const serverLine = /\[\d+\] \S* ?(FATAL|ERROR|LOG|DETAIL|STATEMENT): /;
 /** Healthy programs also wait for something, or mention a timeout. */
-const clearFailure = /refused|timed out|unreachable|error|fail|cannot|can't|could not|unable/i;
+const clearFailure = /refused|timed out|i\/o timeout|ETIMEDOUT|unreachable|error|fail|cannot|can't|could not|unable/i;
 /** Any server may be down for a moment, so a failed connection counts only if the cluster shows why. */
 const unconfirmed: ReadonlySet<CauseId> = new Set([
   'container-crashes',
@@ -62,9 +62,13 @@ export function readyContainerProblem(context: Context, subject: ContainerInPod)
     return { ...found, severity: 'warning', evidence: [...(found.evidence ?? []), ...logEvidence(lines, line)] };
   }
   const failure = networkFailureIn(lines);
-  if (failure === undefined || !(failure.isLookup || clearFailure.test(failure.line))) return undefined;
+  if (failure === undefined) return undefined;
+  const isClear = failure.isLookup || clearFailure.test(failure.line);
+  if (!isClear && failure.address === undefined) return undefined;
   const params = { container: subject.container.name, exitCode: 0, command: logCommand(subject) };
   const found = loggedDependencyProblem(context, subject, lines, problem('container-crashes', params));
+  // A program that only says that it waits for an address is stuck if a policy blocks that address.
+  if (!isClear && found.object?.kind !== 'NetworkPolicy') return undefined;
   const isOnlySymptom = unconfirmed.has(found.id);
   if (isOnlySymptom && found.symptomOf === undefined) return undefined;
   const evidence = [...(found.evidence ?? []), ...logEvidence(lines, failure.line)];

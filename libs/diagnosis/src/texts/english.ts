@@ -349,7 +349,7 @@ export const englishCauses = {
   'ingress-blocked': {
     summary: 'The NetworkPolicy blocks ingress to {to} on port {port} from {from}.',
     nextStep:
-      'Add an ingress rule for these pods and this port. A peer in another namespace needs a namespaceSelector.',
+      'Add an ingress rule for these pods and this port. A peer in another namespace needs a namespaceSelector. With Compose, put both services on one network; two projects must give it the same name.',
   },
   'policy-selector-typo': {
     summary: 'The selector {selector} of the NetworkPolicy matches no pod.',
@@ -855,6 +855,11 @@ export const englishCauses = {
   'connection-fails': {
     summary: 'Container "{container}" cannot connect to {address}.',
     nextStep: 'Check the address, and that the server listens on that port on 0.0.0.0.',
+  },
+  'connection-hangs': {
+    summary: 'Container "{container}" tries to connect to {address}, and gets no answer.',
+    nextStep:
+      'Check that the address is right and its host is up. A firewall, or a NetworkPolicy that you cannot read, may drop the packets.',
   },
   'request-fails': {
     summary: 'Container "{container}" is ready, but fails a request that is sent to it directly.',
