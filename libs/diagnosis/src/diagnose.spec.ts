@@ -95,6 +95,8 @@ it.each([
   ['ErrImagePull', 'no match for platform in manifest: not found', 'image-wrong-platform'],
   ['CreateContainerConfigError', 'container has runAsNonRoot and image will run as root', 'runs-as-root'],
   ['RunContainerError', 'exec: "serve": executable file not found in $PATH: unknown', 'command-not-found'],
+  ['RunContainerError', 'exec: "/app": stat /app: no such file or directory', 'command-not-found'],
+  ['RunContainerError', 'exec /app: no such file or directory', 'interpreter-missing'],
   ['RunContainerError', 'exec: "/start.sh": permission denied: unknown', 'command-not-executable'],
 ])('explains the waiting reason %s: %s', (reason, message, id) => {
   expect(idsIn([pod({ state: { waiting: { reason, message } } })])).toEqual([id]);

@@ -7,7 +7,14 @@ import { networkFailureIn } from '../network-failures';
 import { wordsOf } from '../settings';
 import { type ContainerInPod, containerEvents, logCommand } from './container-in-pod';
 import { loggedDependencyProblem } from './dependencies';
-import { decisiveLine, lastWords, logEvidence, type LoggedProblem, problemInLog } from './log-lines';
+import {
+  decisiveLine,
+  lastWords,
+  logEvidence,
+  type LoggedProblem,
+  missingInterpreter,
+  problemInLog,
+} from './log-lines';
 import { lineEndingProblem, mountProblem } from './mounts';
 import { killingProbeProblem } from './probes';
 import { misspelledOptionalReference } from './references';
@@ -68,6 +75,7 @@ export function startProblem(view: ClusterView, subject: ContainerInPod, message
     return { ...memoryProblem({ container, field }), evidence: details.evidence };
   if (/exec format error/i.test(message))
     return problem('image-wrong-platform', { image: container.image ?? '' }, details);
+  if (missingInterpreter.test(message)) return problem('interpreter-missing', params, details);
   if (/executable file .*not found|exec.*no such file or directory|no command specified/i.test(message)) {
     return problem('command-not-found', params, details);
   }

@@ -32,6 +32,9 @@ const missingModule =
 /** Refusals by a server or by a packet filter, in the words of a file system. */
 const remoteDenial =
   /publickey|denied (for|to) \w+|rpc error|\b(status|code|HTTP)\W{0,3}40[13]\b|^\s*\* permission denied|\bconnect EACCES [\d:]|\bdial (tcp|udp)/i;
+/** Container runtimes print this if the kernel cannot run a file that they have found. */
+export const missingInterpreter =
+  /(^|: )exec [^\s:]+: no such file|exec user process caused:? "?no such file|missing dynamic library/;
 const firstUnprivilegedPort = 1024;
 
 type LogRule = (line: string, subject: ContainerInPod, view: ClusterView) => Problem | undefined;
@@ -85,11 +88,7 @@ const logRules: readonly LogRule[] = [
   onLine('database-missing', /database "[^"]+" does not exist|Unknown database '/),
   onLine('table-missing', /relation "[^"]+" does not exist|Table '[^']+' doesn't exist|no such table/),
   permissionProblem,
-  // Runtimes print this if the kernel refuses a file that they have found.
-  onLine(
-    'interpreter-missing',
-    /^exec \S+: no such file|exec user process caused:? "?no such file|missing dynamic library/,
-  ),
+  onLine('interpreter-missing', missingInterpreter),
   mountProblem,
   serviceLinkProblem,
   missingVariableProblem,
