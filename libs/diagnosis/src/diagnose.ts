@@ -6,6 +6,7 @@ import { autoscalerFindings } from './rules/autoscalers';
 import { hangingConnectionFindings } from './rules/blocked-connections';
 import { deletionFindings } from './rules/deletions';
 import { customResourceFindings, extensionFindings } from './rules/extensions';
+import { helmOrderFindings } from './rules/helm-order';
 import { listenerFindings } from './rules/listeners';
 import { policyFindings } from './rules/network-policies';
 import { nodeFindings } from './rules/nodes';
@@ -34,6 +35,7 @@ const rules: readonly ((context: Context) => Iterable<Finding>)[] = [
   extensionFindings,
   customResourceFindings,
   deletionFindings,
+  helmOrderFindings,
 ];
 
 /** The root causes in a snapshot, each once. Critical ones come first, and certain mistakes before symptoms. */

@@ -1,5 +1,6 @@
 import type * as api from '#api';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
+import { type ObjectRef } from './cause';
 import { type ContainerName, type Inspection, type InspectionRequest } from './inspections';
 
 /** What is known about a cluster at one moment. */
@@ -19,6 +20,25 @@ export interface Snapshot {
   readonly now: number;
   /** No container really runs, so a ready pod proves nothing about its probes. */
   readonly isSimulated?: boolean;
+  /** The manifests of a simulated cluster. It has all of their objects at once, but Helm would create them in stages. */
+  readonly installation?: Installation;
+}
+
+export interface Installation {
+  /** The namespace of the Helm releases. */
+  readonly namespace: string;
+  /** The objects of a release are in the order in which `helm template` prints them. */
+  readonly objects: readonly PlannedObject[];
+}
+
+export interface PlannedObject {
+  readonly ref: ObjectRef;
+  /** The manifest of the object, or of the custom resource from which an operator makes it. */
+  readonly manifest: AnyObject;
+  /** The same text for all objects of one Helm release. Absent if Helm does not install the object. */
+  readonly release?: string;
+  /** Whether it comes from a chart's folder `crds`. */
+  readonly isInCrdsFolder?: boolean;
 }
 
 /** Stands for a value of a Secret that is one line with a line break at its end. */

@@ -253,6 +253,50 @@ describe('nestor check in CI', () => {
     });
   }, 60_000);
 
+  it("follows Helm's order in a chart with hooks and CRDs", async () => {
+    const hook = (manifest: object, name: string, events: string) => ({
+      ...manifest,
+      metadata: { name, annotations: { 'helm.sh/hook': events } },
+    });
+    const reading = (...envFrom: object[]) => {
+      const spec = { restartPolicy: 'Never', containers: [{ name: 'main', image: 'app:1', envFrom }] };
+      return object('batch/v1', 'Job', '', { spec: { template: { spec } } });
+    };
+    const crd = object('apiextensions.k8s.io/v1', 'CustomResourceDefinition', 'widgets.example.com', {
+      spec: {
+        group: 'example.com',
+        scope: 'Namespaced',
+        names: { kind: 'Widget', plural: 'widgets' },
+        versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }],
+      },
+    });
+    const sources = [{ configMapRef: { name: 'settings' } }, { secretRef: { name: 'db' } }];
+    const templates = [
+      object('example.com/v1', 'Widget', 'blue'),
+      object('v1', 'ConfigMap', 'settings'),
+      object('external-secrets.io/v1', 'ExternalSecret', 'db'),
+      hook(object('v1', 'ConfigMap', ''), 'common', 'pre-install,test'),
+      hook(reading(), 'migrate', 'pre-upgrade'),
+      hook(reading({ configMapRef: { name: 'common' } }, ...sources), 'migrate', 'pre-install'),
+      hook(reading({ configMapRef: { name: 'absent' } }), 'smoke', 'test'),
+    ];
+    const chart = mkdtempSync(join(tmpdir(), 'nestor-hooks-'));
+    try {
+      for (const name of ['crds', 'templates']) mkdirSync(join(chart, name));
+      writeFileSync(join(chart, 'Chart.yaml'), files['chart/Chart.yaml']);
+      writeFileSync(join(chart, 'crds/widgets.yaml'), `---\n${JSON.stringify(crd)}`);
+      writeFileSync(join(chart, 'templates/all.yaml'), templates.map((one) => JSON.stringify(one)).join('\n---\n'));
+      const { stdout } = await nestor(`check -f ${chart} -o json`, '', { PATH: folder });
+      const late = { id: 'helm-creates-later', severity: 'critical', object: { name: 'migrate' } };
+      expect(JSON.parse(stdout).causes).toMatchObject([
+        { ...late, params: { name: 'settings' } },
+        { ...late, params: { name: 'db' } },
+      ]);
+    } finally {
+      rmSync(chart, { recursive: true });
+    }
+  }, 60_000);
+
   it.each([
     ['--suppress secret-missing=', 'needs a reason'],
     ['--suppress secret-mising=later', 'did you mean "secret-missing"'],

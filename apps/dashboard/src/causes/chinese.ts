@@ -35,6 +35,23 @@ export const chinese: Catalogue = {
       nextStep: '请在该机器上修复状况中指出的问题。如果内核在启动后升级过，请重启该机器。',
     },
     'node-network-unavailable': { summary: '节点的 Pod 网络尚未配置。', nextStep: '请检查此节点上网络插件的 Pod。' },
+    'helm-creates-later': {
+      summary: '此 {event} 钩子需要 {kind}“{name}”，但 Helm 要等该钩子结束后才会创建它。',
+      nextStep:
+        '请将该对象设为 helm.sh/hook-weight 小于 {weight} 的 {event} 钩子，或推迟运行此钩子。Helm 先按权重、再按名称运行钩子。',
+    },
+    'helm-deletes-hook': {
+      summary: '{kind}“{name}”是一个钩子，Helm 会在此处仍需要它时将其删除。',
+      nextStep: '请从其 helm.sh/hook-delete-policy 中移除 hook-succeeded，或同时将其定义为普通对象。',
+    },
+    'helm-skips-hook': {
+      summary: '此处需要 {kind}“{name}”，但它是 helm install 不会创建的钩子。',
+      nextStep: '请在其 helm.sh/hook 中加入 pre-install，或将其改为普通对象。',
+    },
+    'helm-crd-in-templates': {
+      summary: 'Helm 会拒绝此自定义资源，因为其 {kind}“{name}”是同一 release 的模板。',
+      nextStep: '请将该 CRD 移到 chart 的 crds 目录、在安装 chart 之前安装它，或将此对象设为 post-install 钩子。',
+    },
     'configmap-missing': {
       summary: 'ConfigMap“{name}”不存在。',
       nextStep: '请在命名空间 {namespace} 中创建它、更正名称，或将该引用标记为 optional。',

@@ -75,6 +75,10 @@ const missingKinds: Partial<Record<CauseId, string>> = {
 const certain: ReadonlySet<CauseId> = new Set([
   ...provided,
   ...(Object.keys(missingKinds) as CauseId[]).filter((id) => id !== 'host-unknown'),
+  'helm-creates-later',
+  'helm-deletes-hook',
+  'helm-skips-hook',
+  'helm-crd-in-templates',
   'configmap-key-missing',
   'secret-key-missing',
   'ingress-class-missing',
@@ -110,7 +114,7 @@ const certain: ReadonlySet<CauseId> = new Set([
 const passiveKinds =
   /(Monitor|Rule|Route(TCP|UDP)?|Policy|Issuer|Store|Middleware|VirtualService|Authentication|Dashboard|ScaledObject)$/;
 /** Custom resources that yield a Secret and nothing else. */
-const secretKinds = /(Secret|Certificate)$/;
+export const secretKinds = /(Secret|Certificate)$/;
 
 /** No image has run, so a cause that depends on what a program does is only a warning. */
 export function withProvenSeverity<T extends Cause>(cause: T): T {
@@ -179,7 +183,7 @@ function mayCreateObjects({ apiVersion = '', kind = '' }: KubernetesObject): boo
 }
 
 /** The Secret of cert-manager's Certificate, an ExternalSecret, a SealedSecret and their like. */
-function secretNameOf({ metadata, ...rest }: KubernetesObject): unknown {
+export function secretNameOf({ metadata, ...rest }: KubernetesObject): unknown {
   const { spec } = rest as {
     spec?: { secretName?: string; target?: { name?: string }; destination?: { name?: string } };
   };

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import { allResources } from '#api';
 import { type Field } from '#diagnosis';
 import { kubernetesVersion } from '#machinery';
-import { type Location, type ManifestSet, parseManifests } from './manifests';
+import { hookEventsIn, type Location, type Manifest, type ManifestSet, parseManifests } from './manifests';
 import { runRenderer } from './renderer';
 
 export const chartFile = /(^|\/)Chart\.yaml$|\.tgz$/;
@@ -29,13 +29,7 @@ export async function renderChart(
 ): Promise<ManifestSet> {
   const chart = file.endsWith('.tgz') ? file : dirname(file);
   const text = await runRenderer(file, 'helm', [
-    ...[
-      'template',
-      '--include-crds',
-      '--skip-tests',
-      `--namespace=${namespace}`,
-      `--kube-version=${kubernetesVersion}`,
-    ],
+    ...['template', '--include-crds', `--namespace=${namespace}`, `--kube-version=${kubernetesVersion}`],
     `--api-versions=${[...new Set([...builtInApis, ...apiVersions])].join()}`,
     ...values.map((path) => `--values=${path}`),
     ...set.map((assignment) => `--set=${assignment}`),
@@ -50,9 +44,17 @@ export async function renderChart(
   };
   const { manifests, unparsed } = parseManifests(file, text);
   return {
-    manifests: manifests.map((one) => ({ object: one.object, locate: (field) => locate(one.locate(), field) })),
+    manifests: manifests
+      .filter((one) => !isTest(one))
+      .map((one) => ({ ...one, locate: (field) => locate(one.locate(), field) })),
     unparsed: unparsed.map((one) => ({ ...one, ...locate(one) })),
   };
+}
+
+/** `--skip-tests` would also drop an object that the tests share with other hooks. */
+function isTest(manifest: Manifest): boolean {
+  const events = hookEventsIn(manifest);
+  return events.length > 0 && events.every((event) => event === 'test' || event === 'test-success');
 }
 
 /** A template is no YAML, so this looks for the keys of the field, each below the one before. */

@@ -2,6 +2,7 @@ import { type Cause, diagnose, finding, type ObjectRef, refKey, refOf, type Snap
 import { gather } from '#diagnosis/gather';
 import { isObject, type KubernetesObject } from '#machinery';
 import { judge, type TargetCluster, withProvenSeverity } from './assumptions';
+import { installationOf } from './installation';
 import { findLeniencies, type Leniency } from './leniencies';
 import { type Location, type Manifest, type ManifestSet } from './manifests';
 import { type Applied, type SimulatedCluster, Simulation } from './simulation';
@@ -48,7 +49,10 @@ export async function checkManifests(
     });
   const objects = [...snapshot.objects, ...applied.withheld, ...routes.map(({ route }) => route)];
   const sources = new Map([...applied.accepted, ...routes].map(({ ref, manifest }) => [refKey(ref), manifest]));
-  const found = diagnose({ ...snapshot, objects, isSimulated: true }).flatMap((cause) => locate(cause, sources) ?? []);
+  const installation = installationOf(manifests, applied, settings.namespace);
+  const found = diagnose({ ...snapshot, objects, installation, isSimulated: true }).flatMap(
+    (cause) => locate(cause, sources) ?? [],
+  );
   const verdictOf = judge(applied, settings);
   const rejected = [
     ...unparsed.map(({ message, ...location }) =>

@@ -9,8 +9,17 @@ export interface Location {
   readonly line: number;
 }
 
+export interface HelmSource {
+  /** The same text for all manifests of one release. */
+  readonly release: string;
+  /** Relative to the chart: `templates/job.yaml`, `charts/db/crds/cluster.yaml`. */
+  readonly path: string;
+}
+
 export interface Manifest {
   readonly object: KubernetesObject;
+  /** Absent unless Helm has rendered it. */
+  readonly helm?: HelmSource;
   /** The line of a field, or of its closest ancestor that the manifest has. */
   locate(field?: Field): Location;
 }
@@ -34,7 +43,7 @@ export function parseManifests(file: string, text: string): ManifestSet {
     } else if (value['kind'].endsWith('List') && Array.isArray(value['items'])) {
       for (const [index, item] of value['items'].entries()) add(item, document, [...base, 'items', index]);
     } else {
-      set.manifests.push({ object: value, locate });
+      set.manifests.push({ object: value, locate, helm: sources[document] });
     }
   };
   let values: unknown[] = [];
@@ -45,6 +54,7 @@ export function parseManifests(file: string, text: string): ManifestSet {
     set.unparsed.push({ file, line: Number(/line (\d+)/.exec(message)?.[1] ?? 1), message });
   }
   const lineOf = lineFinder(text, values.length);
+  const sources = helmSourcesIn(file, text, values.length);
   for (const [document, value] of values.entries()) if (value !== null) add(value, document, []);
   return set;
 }
@@ -59,6 +69,29 @@ function splitDocuments(text: string): { text: string; linesAbove: number }[] {
   });
   // Comments above the first marker are no document.
   return /^[ \t]*[^\s#]/m.test(parts[0]?.text ?? '') ? parts : parts.slice(1);
+}
+
+/** By document. Helm begins its documents with `# Source: CHART/PATH`, but of a file in `crds` only the first one. */
+function helmSourcesIn(file: string, text: string, documentCount: number): (HelmSource | undefined)[] {
+  const parts = splitDocuments(text);
+  if (parts.length !== documentCount) return [];
+  let source: HelmSource | undefined;
+  return parts.map((part) => {
+    const [, chart, path] = /^# Source: ([^/\s]+)\/((?:\S+\/)?(?:templates|crds)\/.*)/m.exec(part.text) ?? [];
+    if (path !== undefined) source = { release: `${file}:${chart}`, path };
+    else if (source && !isInCrdsFolder(source)) source = undefined;
+    return source;
+  });
+}
+
+export function isInCrdsFolder({ path }: HelmSource): boolean {
+  return /^(charts\/[^/]+\/)*crds\//.test(path);
+}
+
+/** The events in the annotation `helm.sh/hook`. Empty for an ordinary object. */
+export function hookEventsIn({ object, helm }: Manifest): string[] {
+  const events: unknown = helm && object.metadata?.annotations?.['helm.sh/hook'];
+  return typeof events === 'string' ? events.split(',').map((event) => event.trim().toLowerCase()) : [];
 }
 
 /** Parses a document a second time, with positions, but only if a line in it is asked for. */

@@ -1,7 +1,7 @@
 import { allResources, formatGroupVersion, parseGroupVersion, type Resource, resources } from '#api';
 import { collectionPath, type ObjectClient, withQuery } from '#client';
 import { Discovery } from '#client/discovery';
-import { type Field, likelyName, type ObjectRef, refOf } from '#diagnosis';
+import { type Field, likelyName, type ObjectRef, refKey, refOf } from '#diagnosis';
 import {
   ApiError,
   type DeepReadonly,
@@ -11,7 +11,7 @@ import {
   jsonEquals,
   type KubernetesObject,
 } from '#machinery';
-import { type Manifest } from './manifests';
+import { hookEventsIn, type Manifest } from './manifests';
 
 /** An empty cluster with one node, whose pods only pretend to run. */
 export interface SimulatedCluster {
@@ -83,7 +83,7 @@ export class Simulation {
     for (const stage of [0, 1, 2]) {
       const due = manifests.filter((manifest) => stageOf(manifest) === stage);
       if (stage === 1) for (const { object } of manifests) await this.ensureNamespace(object);
-      for (const manifest of due) await this.apply(manifest);
+      for (const manifest of installedFirst(due)) await this.apply(manifest);
       await this.cluster.advance(settleMs);
       if (stage === 0) await this.untilCrdsServed();
     }
@@ -121,9 +121,12 @@ export class Simulation {
     const namespace = resource.namespaced ? manifest.object.metadata?.namespace || this.defaultNamespace : undefined;
     const object = this.prepared(manifest.object, namespace);
     const scaled = scalingKinds.has(resource.kind) ? scaledDown(object, this.replicaLimit) : object;
+    // Helm replaces a hook with the next hook of that name, but a patch of a Job or a Pod would be refused.
+    const isReplacement = hookEventsIn(manifest).length > 0 && podKinds.has(resource.kind) && this.has(object);
     // The second attempt drops unknown fields, so that the other mistakes of the object are found, too.
     for (const fieldValidation of ['Strict', 'Ignore']) {
       try {
+        if (isReplacement) return await this.validateReplacement(resource, object, fieldValidation);
         // The numbers of the manifest may be invalid although the smaller ones are valid.
         if (!jsonEquals(scaled, object)) await this.write(resource, object, fieldValidation, true);
         const stored = await this.write(resource, scaled, fieldValidation);
@@ -137,6 +140,23 @@ export class Simulation {
         if (!error.message.includes('strict decoding error')) return;
       }
     }
+  }
+
+  private has(object: KubernetesObject): boolean {
+    return this.applied.accepted.some(({ ref }) => refKey(ref) === refKey(refOf(object)));
+  }
+
+  /** The API server validates an object before it finds that the name is taken. */
+  private async validateReplacement(
+    resource: Resource<KubernetesObject>,
+    body: KubernetesObject,
+    fieldValidation: string,
+  ): Promise<void> {
+    const path = withQuery(collectionPath(resource, body.metadata?.namespace ?? ''), {
+      fieldValidation,
+      dryRun: 'All',
+    });
+    await ignoring(this.cluster.client.raw({ method: 'POST', path, body }), 'AlreadyExists');
   }
 
   private prepared(object: KubernetesObject, namespace: string | undefined): KubernetesObject {
@@ -205,6 +225,16 @@ export class Simulation {
     });
     return undefined;
   }
+}
+
+/** Of two hooks with one name, only the first is simulated. That should be the one that `helm install` runs first. */
+function installedFirst(manifests: readonly Manifest[]): Manifest[] {
+  const rankOf = (manifest: Manifest): number => {
+    const events = hookEventsIn(manifest);
+    if (events.length === 0 || events.includes('pre-install')) return 0;
+    return events.includes('post-install') ? 1 : 2;
+  };
+  return manifests.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
 /** Limits each field that says how many pods run at once. */

@@ -16,10 +16,10 @@ const missingCauses = {
 } as const;
 type ReferredKind = keyof typeof missingCauses;
 
-const clusterScoped: ReadonlySet<ReferredKind> = new Set(['PriorityClass', 'RuntimeClass', 'Node']);
+export const clusterScoped: ReadonlySet<ReferredKind> = new Set(['PriorityClass', 'RuntimeClass', 'Node']);
 
 /** Controllers create these a moment after their namespace. */
-const automatic = new Set(['ServiceAccount/default', 'ConfigMap/kube-root-ca.crt']);
+export const automatic = new Set(['ServiceAccount/default', 'ConfigMap/kube-root-ca.crt']);
 
 interface Reference {
   readonly kind: ReferredKind;
@@ -72,7 +72,7 @@ function* fileReferences(
   }
 }
 
-function* referencesOf(spec: Spec): Iterable<Reference> {
+export function* referencesOf(spec: Spec): Iterable<Reference> {
   const containers = containersOf(spec);
   yield { kind: 'ServiceAccount', name: spec.serviceAccountName, field: ['serviceAccountName'] };
   yield { kind: 'PriorityClass', name: spec.priorityClassName, field: ['priorityClassName'] };

@@ -42,6 +42,24 @@ export const englishCauses = {
   },
 
   // References
+  'helm-creates-later': {
+    summary: 'This {event} hook needs {kind} "{name}", which Helm creates only after the hook has finished.',
+    nextStep:
+      'Make that object a {event} hook with a helm.sh/hook-weight below {weight}, or run this hook later. Helm runs hooks by weight, and then by name.',
+  },
+  'helm-deletes-hook': {
+    summary: '{kind} "{name}" is a hook that Helm deletes while it is still needed here.',
+    nextStep: 'Remove hook-succeeded from its helm.sh/hook-delete-policy, or define it as an ordinary object, too.',
+  },
+  'helm-skips-hook': {
+    summary: '{kind} "{name}" is needed here, but it is a hook that helm install does not create.',
+    nextStep: 'Add pre-install to its helm.sh/hook, or make it an ordinary object.',
+  },
+  'helm-crd-in-templates': {
+    summary: 'Helm refuses this custom resource, because its {kind} "{name}" is a template of the same release.',
+    nextStep:
+      'Move the CRD to the folder crds of the chart, install it before the chart, or make this object a post-install hook.',
+  },
   'configmap-missing': {
     summary: 'ConfigMap "{name}" does not exist.',
     nextStep: 'Create it in namespace {namespace}, correct the name, or mark the reference as optional.',
