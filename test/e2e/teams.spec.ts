@@ -12,9 +12,9 @@ import { ClusterUsers } from '#cluster';
 import { incarnationOf, namespaceUidAnnotation, restoredFromAnnotation } from '#teams';
 import { Cluster } from 'nestor/testing';
 import { addTeam, listTeams, removeTeam, setTeam } from '../../apps/nestor/src/team/team';
-import { reserveDomain } from '../../apps/server/src/dashboard/domain-objects';
-import { continueNamespace } from '../../apps/server/src/partial-restore/continue-namespace';
-import { type Step } from '../../apps/server/src/partial-restore/plan';
+import { reserveDomain } from '../../apps/server/src/machine/dashboard/domain-objects';
+import { continueNamespace } from '../../apps/server/src/backups/partial-restore/continue-namespace';
+import { type Step } from '../../apps/server/src/backups/partial-restore/plan';
 import { eventually } from '../tools/eventually';
 
 const directory = mkdtempSync(join(tmpdir(), 'nestor-teams-'));

@@ -193,7 +193,7 @@ export const mistakes: Readonly<Record<string, Mistake>> = {
   // `nestor server recover --dry-run` drops the other servers.
   'recovery-ignores-dry-run': {
     capability: 'servers: recovery',
-    file: 'apps/server/src/lifecycle/recover/apply.ts',
+    file: 'apps/server/src/cluster/lifecycle/recover/apply.ts',
     right: 'if (dryRun) return {};',
     wrong: '',
     suite: 'test/server/recovery/recovery.spec.ts',
@@ -204,7 +204,7 @@ export const mistakes: Readonly<Record<string, Mistake>> = {
   // `nestor server backup restore --dry-run` writes to the cluster.
   'restore-ignores-dry-run': {
     capability: 'servers: backups',
-    file: 'apps/server/src/partial-restore/restore-part.ts',
+    file: 'apps/server/src/backups/partial-restore/restore-part.ts',
     right: 'if (request.dryRun) return { actions, problems };',
     wrong: '',
     suite: 'test/server/partial-restore.spec.ts',

@@ -16,8 +16,8 @@ import { UserError } from '#machinery';
 import { damageFile } from '#store';
 import { createLogger } from '#telemetry';
 import { withInterruption } from '#terminal';
-import { createHttpsApplication, listen } from './api/https-application';
-import { checkEncryptionKey } from './keys/encryption-key';
+import { createHttpsApplication, listen } from './machine/api/https-application';
+import { checkEncryptionKey } from './cluster/keys/encryption-key';
 import { endSurvivor } from './machine/kill-components';
 import { type EndReason, Lifetime } from './machine/lifetime';
 import { type LocalServer, readLocalServer } from './machine/local-server';
@@ -26,10 +26,10 @@ import { isUnitStopping, restartInstalled } from './machine/restart';
 import { installStagedStore } from './machine/store-files';
 import { type TlsOptions } from './machine/supervisor-client';
 import { addUnitExemptions } from './machine/unit-exemptions';
-import { checkLineage } from './membership/lineage';
-import { SupersededModule } from './membership/superseded.module';
-import { OptionalServices } from './processes/optional-services';
-import { ServerSupervisor } from './processes/supervisor';
+import { checkLineage } from './cluster/membership/lineage';
+import { SupersededModule } from './cluster/membership/superseded.module';
+import { OptionalServices } from './machine/processes/optional-services';
+import { ServerSupervisor } from './machine/processes/supervisor';
 import { ServerModule } from './server.module';
 
 /** A supervisor in this process. */

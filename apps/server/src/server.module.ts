@@ -1,19 +1,19 @@
 import { type DynamicModule, Module } from '@nestjs/common';
 import { type Logger } from '#telemetry';
-import { AlertsModule } from './alerts/alerts.module';
-import { BackupModule } from './backup/backup.module';
-import { DashboardModule } from './dashboard/dashboard.module';
-import { FirewallService } from './firewall/firewall.service';
-import { KeysModule } from './keys/keys.module';
+import { AlertsModule } from './reports/alerts/alerts.module';
+import { BackupModule } from './backups/backup.module';
+import { DashboardModule } from './machine/dashboard/dashboard.module';
+import { FirewallService } from './machine/firewall/firewall.service';
+import { KeysModule } from './cluster/keys/keys.module';
 import { type LocalServer } from './machine/local-server';
 import { MachineModule } from './machine/machine.module';
-import { MembershipModule } from './membership/membership.module';
-import { ProcessesModule } from './processes/processes.module';
-import { RemoteModule } from './remote/remote.module';
-import { SettingsModule } from './settings/settings.module';
-import { StatusController } from './status/status.controller';
-import { UpgradeController } from './upgrade/upgrade.controller';
-import { VirtualAddressModule } from './virtual-address/virtual-address.module';
+import { MembershipModule } from './cluster/membership/membership.module';
+import { ProcessesModule } from './machine/processes/processes.module';
+import { RemoteModule } from './reports/remote/remote.module';
+import { SettingsModule } from './cluster/settings/settings.module';
+import { StatusController } from './reports/status/status.controller';
+import { UpgradeController } from './cluster/upgrade/upgrade.controller';
+import { VirtualAddressModule } from './machine/virtual-address/virtual-address.module';
 
 @Module({
   imports: [
@@ -33,7 +33,7 @@ import { VirtualAddressModule } from './virtual-address/virtual-address.module';
 export class ServerModule {
   static forRoot(local: LocalServer, logger: Logger): DynamicModule {
     const loadVolumes = async (): Promise<DynamicModule> => ({
-      module: (await import('./volumes/volumes.module.js')).VolumesModule,
+      module: (await import('./volumes/replication/volumes.module.js')).VolumesModule,
     });
     const volumes = local.config.options.replicatedVolumes === undefined ? [] : [loadVolumes()];
     return { module: ServerModule, imports: [MachineModule.forRoot(local, logger), ...volumes] };

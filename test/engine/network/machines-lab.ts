@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { electedComponents } from '../../../apps/components';
-import { ensureDeploymentPki } from '../../../apps/server/src/keys/deployment-pki';
+import { ensureDeploymentPki } from '../../../apps/server/src/cluster/keys/deployment-pki';
 import { ComponentKeys } from '../../tools/component-keys';
 import { eventually } from '../../tools/eventually';
 import { kubectlPath } from '../../tools/kubernetes-clients';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { apiSubject, type Bus, type BusFailover, createNatsBus } from '#bus';
 import { createBusKey, issueBusToken } from '#pki';
-import { ensureDeploymentPki } from '../../../apps/server/src/keys/deployment-pki';
+import { ensureDeploymentPki } from '../../../apps/server/src/cluster/keys/deployment-pki';
 import { eventually } from '../../tools/eventually';
 import { freePort } from '../../tools/free-ports';
 import { hasNatsServer, NatsServer } from './nats-server';

@@ -12,7 +12,7 @@ import { hostAddresses } from '#process';
 import { connectToDocker, purgeNative } from '#runtime';
 import { silentLogger } from '#telemetry';
 import { components, electedComponents } from '../../../apps/components';
-import { ensureDeploymentPki } from '../../../apps/server/src/keys/deployment-pki';
+import { ensureDeploymentPki } from '../../../apps/server/src/cluster/keys/deployment-pki';
 import { ComponentKeys } from '../../tools/component-keys';
 import { freePorts } from '../../tools/free-ports';
 import { kubectlPath } from '../../tools/kubernetes-clients';

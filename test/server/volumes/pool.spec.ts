@@ -16,23 +16,23 @@ import {
   type VolumeSpec,
 } from '#volumes/replicated';
 import { askServer, streamFromServer } from '../../../apps/server/src/machine/supervisor-client';
-import { ReplicationBandwidth } from '../../../apps/server/src/volumes/bandwidth';
-import { PoolHousekeeper } from '../../../apps/server/src/volumes/housekeeper';
-import { applyLimits } from '../../../apps/server/src/volumes/pool.service';
+import { ReplicationBandwidth } from '../../../apps/server/src/volumes/replication/bandwidth';
+import { PoolHousekeeper } from '../../../apps/server/src/volumes/replication/housekeeper';
+import { applyLimits } from '../../../apps/server/src/volumes/replication/pool.service';
 import { receiveSnapshot, sendSnapshot } from '../../../apps/server/src/volumes/pool/btrfs';
 import { BtrfsDisk } from '../../../apps/server/src/volumes/pool/btrfs-disk';
+import { poolPaths } from '../../../apps/server/src/machine/pool-paths';
 import {
   checkPool,
   checkWritable,
   findImageRisk,
   openPool,
-  poolPaths,
   refillImage,
   removePool,
 } from '../../../apps/server/src/volumes/pool/pool-files';
-import { PrimaryController, type SendRequest } from '../../../apps/server/src/volumes/primary.controller';
-import { StandbyService } from '../../../apps/server/src/volumes/standby.service';
-import { VolumeEventCounter } from '../../../apps/server/src/volumes/event-counter';
+import { PrimaryController, type SendRequest } from '../../../apps/server/src/volumes/replication/primary.controller';
+import { StandbyService } from '../../../apps/server/src/volumes/replication/standby.service';
+import { VolumeEventCounter } from '../../../apps/server/src/volumes/replication/event-counter';
 import { eventually } from '../../tools/eventually';
 
 jest.mock('../../../apps/server/src/machine/supervisor-client');

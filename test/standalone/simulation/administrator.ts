@@ -1,6 +1,6 @@
 import { findVolumeProblems } from '#volumes/replicated';
-import { findClaimProblems } from '../../../apps/server/src/health/claim-problems';
-import { compareRecoveries } from '../../../apps/server/src/membership/lineage';
+import { findClaimProblems } from '../../../apps/server/src/reports/health/claim-problems';
+import { compareRecoveries } from '../../../apps/server/src/cluster/membership/lineage';
 import { type Cluster, type Host } from './cluster';
 import { CLAIM } from './state';
 import { ServerCommands } from './server-commands';

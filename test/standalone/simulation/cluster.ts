@@ -9,7 +9,7 @@ import {
   type VolumePool,
   type VolumeSpec,
 } from '#volumes/replicated';
-import { type ClaimFacts } from '../../../apps/server/src/unclaimed/unclaimed-data';
+import { type ClaimFacts } from '../../../apps/server/src/volumes/unclaimed/unclaimed-data';
 import { VolumePlacer } from '../../../apps/volume-controller/src/replicated/placer';
 import { type Machine } from './machine';
 import { CLAIM, copyState, type NodeState, type State } from './state';

@@ -9,7 +9,7 @@ import { simulate as simulateUnchanged } from './simulate';
 const SEQUENCES = 10_000;
 const root = join(__dirname, '../../..');
 const protocol = 'libs/volumes/replicated/src';
-const lifecycle = 'apps/server/src/lifecycle';
+const server = 'apps/server/src';
 
 const mistakes: [name: string, file: string, right: string, wrong: string][] = [
   [
@@ -52,8 +52,13 @@ const mistakes: [name: string, file: string, right: string, wrong: string][] = [
     'offered !== undefined',
   ],
   ['kept snapshots are no problem', `${protocol}/problems.ts`, "kind === 'kept'", 'false'],
-  ['promote promises more than the copy has', `${lifecycle}/promote/plan.ts`, 'asOf, lines }', 'asOf: now, lines }'],
-  ['leave does not name kept snapshots', `${lifecycle}/volume-facts.ts`, '...kept.map(', '...[].map('],
+  [
+    'promote promises more than the copy has',
+    `${server}/volumes/commands/promote/plan.ts`,
+    'asOf, lines }',
+    'asOf: now, lines }',
+  ],
+  ['leave does not name kept snapshots', `${server}/cluster/lifecycle/volume-facts.ts`, '...kept.map(', '...[].map('],
   ['a pod starts on migrated files', 'libs/volumes/src/local-records.ts', 'formerClaims.includes(claim.uid)', 'false'],
 ];
 

@@ -7,14 +7,14 @@ import {
   type LeaveFacts,
   mayDeletePool,
   planLeave,
-} from '../../../apps/server/src/lifecycle/leave/plan';
-import { type DataItem } from '../../../apps/server/src/lifecycle/outcome';
-import { planRecover } from '../../../apps/server/src/lifecycle/recover/plan';
-import { planRemove } from '../../../apps/server/src/lifecycle/remove/plan';
-import { chooseSource, planRepair } from '../../../apps/server/src/lifecycle/repair/plan';
-import { planRestore } from '../../../apps/server/src/lifecycle/restore/plan';
-import { type MemberFacts, type OwnStore, type Peer } from '../../../apps/server/src/lifecycle/store-facts';
-import { type VolumeFacts } from '../../../apps/server/src/lifecycle/volume-facts';
+} from '../../../apps/server/src/cluster/lifecycle/leave/plan';
+import { type DataItem } from '../../../apps/server/src/machine/outcome';
+import { planRecover } from '../../../apps/server/src/cluster/lifecycle/recover/plan';
+import { planRemove } from '../../../apps/server/src/cluster/lifecycle/remove/plan';
+import { chooseSource, planRepair } from '../../../apps/server/src/cluster/lifecycle/repair/plan';
+import { planRestore } from '../../../apps/server/src/cluster/lifecycle/restore/plan';
+import { type MemberFacts, type OwnStore, type Peer } from '../../../apps/server/src/cluster/lifecycle/store-facts';
+import { type VolumeFacts } from '../../../apps/server/src/cluster/lifecycle/volume-facts';
 import { type Cluster, type Host } from './cluster';
 import { CLAIM, copyState, type State } from './state';
 import { type World } from './world';

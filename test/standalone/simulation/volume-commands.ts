@@ -1,10 +1,10 @@
 import { snapshotCopies, whyNoSnapshot } from '#volumes/replicated';
-import { planAdoption } from '../../../apps/server/src/lifecycle/adopt/plan';
-import { planDiscard } from '../../../apps/server/src/lifecycle/discard/plan';
-import { planMigration } from '../../../apps/server/src/lifecycle/migrate/plan';
-import { planPromote } from '../../../apps/server/src/lifecycle/promote/plan';
-import { planRollback } from '../../../apps/server/src/lifecycle/rollback/plan';
-import { type GroupFacts, type MovePlan } from '../../../apps/server/src/lifecycle/volume-move';
+import { planAdoption } from '../../../apps/server/src/volumes/commands/adopt/plan';
+import { planDiscard } from '../../../apps/server/src/volumes/commands/discard/plan';
+import { planMigration } from '../../../apps/server/src/volumes/commands/migrate/plan';
+import { planPromote } from '../../../apps/server/src/volumes/commands/promote/plan';
+import { planRollback } from '../../../apps/server/src/volumes/commands/rollback/plan';
+import { type GroupFacts, type MovePlan } from '../../../apps/server/src/volumes/commands/volume-move';
 import { type Cluster, type Host } from './cluster';
 import { CLAIM } from './state';
 import { type World } from './world';

@@ -1,6 +1,6 @@
 import { Random } from '#testing';
 import { lineageOf, newPersistentVolume, newReplicatedVolume, type VolumeSpec } from '#volumes/replicated';
-import { compareRecoveries } from '../../../apps/server/src/membership/lineage';
+import { compareRecoveries } from '../../../apps/server/src/cluster/membership/lineage';
 import { Cluster, type Host } from './cluster';
 import { Machine } from './machine';
 import { CLAIM, type State } from './state';

@@ -6,7 +6,8 @@ import { type LocalVolume } from '#snapshot';
 import { LIVE } from '#volumes/replicated';
 import { btrfs, deleteSubvolumes } from './btrfs';
 import { pauseMutex, volumeMounts } from './pause';
-import { poolPaths, readRecords } from './pool-files';
+import { poolPaths } from '../../machine/pool-paths';
+import { readRecords } from './pool-files';
 
 /** Snapshots for a backup, which runs in a process of its own. */
 export class BackupSnapshots {

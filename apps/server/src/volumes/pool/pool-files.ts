@@ -15,6 +15,7 @@ import {
 import { type PoolRecords } from '#volumes/replicated';
 import { btrfs, deleteSubvolumes } from './btrfs';
 import { volumeMounts } from './pause';
+import { poolPaths } from '../../machine/pool-paths';
 
 type Directory = Pick<DataDirectory, 'root'>;
 
@@ -28,25 +29,6 @@ const COPY_ON_WRITE = new Map([
 const MIN_POOL_BYTES = 2 ** 30;
 /** The node agent evicts pods when less of the disk is free. */
 const MIN_FREE_SHARE = 0.15;
-
-/** The paths of a server's pool. */
-export function poolPaths({ root }: Directory) {
-  const folder = join(root, 'pool');
-  /** A link to Nestor's folder on the btrfs file system. */
-  const data = join(folder, 'data');
-  return {
-    folder,
-    data,
-    image: join(folder, 'btrfs.img'),
-    imageMount: join(folder, 'btrfs'),
-    databaseMount: join(folder, 'database'),
-    records: join(data, 'records.json'),
-    /** Has `<volume>/<subvolume>/data`. */
-    volumes: join(data, 'volumes'),
-    /** Snapshots that a backup reads. */
-    backups: join(data, 'backups'),
-  };
-}
 
 /** Throws a UserError if this machine cannot have the pool that `replicatedVolumes` asks for. Changes nothing. */
 export async function checkPool(directory: Directory, setting: string | undefined): Promise<void> {

@@ -1,0 +1,130 @@
+import { stat } from 'node:fs/promises';
+import {
+  type CronSchedule,
+  errorMessage,
+  formatTime,
+  localZone,
+  nextRun,
+  parseCronSchedule,
+  UserError,
+} from '#machinery';
+import { type BackupSummary } from '#servers-api';
+import { type KeyValueStore } from '#store';
+import { type ClusterConfig } from '../../../composition';
+import { type LocalServer, type StatusSection } from '../machine/local-server';
+import { storeKeyOf } from '../machine/store-lock';
+import { describeGaps } from './backup-catalog';
+import { type ClusterVolume } from '../volumes/objects/cluster-volumes';
+
+/** What all servers know about backups. Written under the lock of backups. */
+export interface BackupState {
+  readonly last?: BackupSummary;
+  /** A later backup that has not succeeded. It has no `error` while it runs, or if its process was killed. */
+  readonly attempt?: { readonly server: string; readonly startedAt: number; readonly error?: string };
+  /** The names of failed and killed backups, whose files may exist. The next complete backup deletes them. */
+  readonly unverified?: readonly string[];
+}
+
+type ScheduleKey = 'backupSchedule' | 'storeBackupSchedule';
+
+export interface Schedule {
+  readonly times: CronSchedule;
+  /** The schedule counts from this time until there is a backup. */
+  readonly since: number;
+}
+
+/** The wait before a failed backup is tried again, and the time after which a backup that is due counts as overdue. */
+const GRACE_MS = 3_600_000;
+const DAY_MS = 86_400_000;
+
+export async function readState(store: KeyValueStore, server: LocalServer): Promise<BackupState> {
+  const [found] = (await store.range({ key: storeKeyOf(server, 'backups') })).kvs;
+  const state = found === undefined ? {} : (JSON.parse(Buffer.from(found.value).toString()) as BackupState);
+  // The store in a backup has that very backup as running. After a recovery from it, it must count neither as failed nor as unverified.
+  const recoveredAt = Date.parse(server.self.recoveries?.at(-1)?.time ?? '');
+  const isFromBefore = state.attempt?.error === undefined && (state.attempt?.startedAt ?? Infinity) < recoveredAt;
+  return isFromBefore ? { last: state.last } : state;
+}
+
+export async function writeState(store: KeyValueStore, server: LocalServer, state: BackupState): Promise<void> {
+  await store.put({ key: storeKeyOf(server, 'backups'), value: Buffer.from(JSON.stringify(state)) });
+}
+
+/** Undefined if this server takes no scheduled backups. Throws a UserError if the schedule is invalid. */
+export async function scheduleOf({ directory, config }: LocalServer, key?: ScheduleKey): Promise<Schedule | undefined> {
+  const { mtimeMs: since } = await stat(directory.configFile);
+  const times = timesOf(config, directory.configFile, since, key);
+  return times && { times, since };
+}
+
+/** Throws a UserError if the schedule is invalid. `source` names the settings in that error. */
+export function timesOf(
+  { options }: ClusterConfig,
+  source: string,
+  since: number,
+  key: ScheduleKey = 'backupSchedule',
+): CronSchedule | undefined {
+  const text = options[key] ?? (options.backupLocation === undefined ? 'off' : '0 3 * * *');
+  if (text === 'off') return undefined;
+  try {
+    const times = parseCronSchedule(text);
+    if (nextRun(times, since, localZone) === undefined) throw new Error('no day matches it');
+    return times;
+  } catch (error) {
+    throw new UserError(`${key} in ${source} is invalid: ${errorMessage(error)}`);
+  }
+}
+
+/** When the next backup is to start. After a downtime that is in the past, so one backup makes up for those that were missed. */
+export function dueAt({ times, since }: Schedule, { last, attempt }: BackupState): number {
+  const after = (time: number): number => nextRun(times, time, localZone) ?? Infinity;
+  if (attempt !== undefined) return Math.min(after(attempt.startedAt), attempt.startedAt + GRACE_MS);
+  return after(last === undefined ? since : Date.parse(last.createdAt));
+}
+
+/** For a cluster without a schedule. Volumes count after a day, so that a new cluster is healthy. */
+export function describeUnsavedVolumes(
+  volumes: readonly Pick<ClusterVolume, 'createdAt'>[],
+  { last }: BackupState,
+  now: number,
+): string[] {
+  const savedAt = last === undefined ? 0 : Date.parse(last.createdAt);
+  const unsaved = volumes
+    .map(({ createdAt = '' }) => Date.parse(createdAt))
+    .filter((time) => time > savedAt && now - time > DAY_MS);
+  if (unsaved.length === 0) return [];
+  return [
+    `local volumes are in no backup: ${unsaved.length} of ${volumes.length}; set backupLocation to schedule backups, or backupSchedule to off`,
+  ];
+}
+
+export function describeState(
+  state: BackupState,
+  schedule: Schedule | undefined,
+  isRunning: boolean,
+  now: number,
+): StatusSection {
+  const { last, attempt } = state;
+  const lines = [
+    last === undefined
+      ? 'last backup: none'
+      : `last backup: ${formatTime(Date.parse(last.createdAt))}, ${last.url} (by ${last.server})`,
+    ...(last === undefined ? [] : describeGaps(last)).map((gap) => `the last backup ${gap}`),
+    ...(last?.namespaceProblems ?? []).map((problem) => `the last backup is incomplete: ${problem}`),
+  ];
+  const problems = (last?.problems ?? []).map((problem) => `the last backup is incomplete: ${problem}`);
+  if (attempt !== undefined) {
+    const what = `the backup of ${formatTime(attempt.startedAt)} on ${attempt.server}`;
+    if (isRunning) lines.push(`${what} is running`);
+    else problems.push(`${what} failed: ${attempt.error ?? 'it was interrupted'}`);
+  }
+  if (schedule === undefined)
+    lines.push('next backup: not scheduled; run nestor server config set backupLocation=LOCATION');
+  else if (!isRunning) {
+    const expected = dueAt(schedule, { last });
+    if (now > expected + GRACE_MS) problems.push(`the backup that was due at ${formatTime(expected)} is overdue`);
+    const next = dueAt(schedule, state);
+    lines.push(`next backup: ${next > now ? formatTime(next) : 'due now'}`);
+  }
+  return { lines, problems, details: state };
+}

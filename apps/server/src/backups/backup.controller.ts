@@ -1,0 +1,81 @@
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { Body, Controller, Inject } from '@nestjs/common';
+import { endOfArchive, packTree } from '#images/tar';
+import { isDns1123Subdomain, UserError } from '#machinery';
+import { exists, removeDirectory } from '#host';
+import { type BackupSummary } from '#servers-api';
+import { findLocalVolumes, type LocalVolume } from '#snapshot';
+import { type Logger } from '#telemetry';
+import { CallerSignal, Operation } from '../machine/api/operation';
+import { LocalServer, LOGGER, readLocalServer } from '../machine/local-server';
+import { listBackups } from './backup-catalog';
+import { type ClusterVolume, listClusterVolumes } from '../volumes/objects/cluster-volumes';
+import { locationOptionsOf, withLocation } from './open-location';
+import { heldFolder, type HeldVolume } from './restored-volumes';
+import { streamFromCommand } from './volume-command';
+
+/** Sends this server's volumes to the server that takes a backup, and hands restored volumes to their machines. */
+@Controller('backup')
+export class BackupController {
+  /** Of the last list. The dashboard asks for one every few seconds. */
+  private warnings = new Set<string>();
+
+  constructor(
+    private readonly local: LocalServer,
+    @Inject(LOGGER) private readonly logger: Logger,
+  ) {}
+
+  @Operation('list')
+  async list(@CallerSignal() signal: AbortSignal): Promise<BackupSummary[]> {
+    const options = locationOptionsOf(await readLocalServer(this.local.directory.root));
+    const warnings = new Set<string>();
+    const backups = await withLocation({ ...options, signal }, (location) =>
+      listBackups(location, (message) => warnings.add(message)),
+    );
+    for (const message of warnings) if (!this.warnings.has(message)) this.logger.warn(message);
+    this.warnings = warnings;
+    return backups;
+  }
+
+  @Operation('volumes')
+  volumes(@Body() claims: unknown, @CallerSignal() signal: AbortSignal): Promise<Readable> {
+    return streamFromCommand(this.local.directory, ['server', 'backup', 'volumes'], claims, this.logger, signal);
+  }
+
+  @Operation('bound', 'node')
+  async bound(@Body('node') node: string): Promise<ClusterVolume[]> {
+    return (await listClusterVolumes(this.local)).filter((volume) => volume.node === node && !volume.isReplicated);
+  }
+
+  @Operation('held', 'node')
+  async held(@Body('node') node: string): Promise<HeldVolume[]> {
+    const volumes = await this.heldFor(node);
+    return Promise.all(
+      volumes.map(async ({ name, path, directory }) => ({ name, path, hasData: await exists(directory) })),
+    );
+  }
+
+  @Operation('held-data', 'node')
+  async heldData(@Body('node') node: string, @Body('name') name: unknown): Promise<Readable> {
+    const volume = (await this.heldFor(node)).find((one) => one.name === name);
+    if (volume === undefined) throw new UserError(`this server holds no volume ${String(name)} for ${node}`);
+    return Readable.from(packArchive(volume));
+  }
+
+  @Operation('release', 'node')
+  async release(@Body('node') node: string): Promise<void> {
+    if (isDns1123Subdomain(node).length === 0) await removeDirectory(join(heldFolder(this.local.directory), node));
+  }
+
+  private async heldFor(node: string): Promise<LocalVolume[]> {
+    return (await findLocalVolumes({ nodes: heldFolder(this.local.directory) })).filter(
+      (volume) => volume.node === node,
+    );
+  }
+}
+
+async function* packArchive({ directory, name }: LocalVolume): AsyncGenerator<Buffer> {
+  yield* packTree(directory, name);
+  yield endOfArchive;
+}

@@ -1,0 +1,152 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { runSubcommand } from '#cluster';
+import { errorMessage, systemClock, UserError, waitAtMost } from '#machinery';
+import { type Logger } from '#telemetry';
+import { Lifetime } from '../machine/lifetime';
+import { LocalServer, LOGGER, readLocalServer, type StatusSection } from '../machine/local-server';
+import { ServerList } from '../machine/server-list';
+import { ServerStore } from '../machine/server-store';
+import { lockHolder } from '../machine/store-lock';
+import { administratorTls, NoResponseError } from '../machine/supervisor-client';
+import { describeState, describeUnsavedVolumes, dueAt, readState, scheduleOf } from './backup-state';
+import { type ClusterVolume, listClusterVolumes } from '../volumes/objects/cluster-volumes';
+import { awaitedMachines, expectVolumes, type Receiver, receiveVolumes } from './restored-volumes';
+
+const CHECK_MS = 10_000;
+const LIST_MS = 500;
+
+/** Starts scheduled backups, and fetches restored volumes. Backups run in child processes, so that their memory is returned. */
+@Injectable()
+export class BackupService implements OnApplicationBootstrap {
+  /** The servers that may still hold restored volumes of this one, by address, with the problem of the last attempt. */
+  private readonly holders = new Map<string, string | undefined>();
+  private volumes: readonly ClusterVolume[] = [];
+  private listing: Promise<void> | undefined;
+
+  constructor(
+    private readonly local: LocalServer,
+    private readonly servers: ServerList,
+    private readonly store: ServerStore,
+    private readonly lifetime: Lifetime,
+    @Inject(LOGGER) private readonly logger: Logger,
+  ) {}
+
+  async onApplicationBootstrap(): Promise<void> {
+    for (const { address } of this.servers.current().slice(1)) this.holders.set(address, undefined);
+    if (!existsSync(this.local.directory.store) && this.holders.size > 0) await this.expectVolumes();
+    this.lifetime.track(this.repeat(() => this.receive()));
+    this.lifetime.track(this.repeat(() => this.backUpIfDue()));
+  }
+
+  private async repeat(work: () => Promise<void>): Promise<void> {
+    const { signal } = this.lifetime;
+    const { logger } = this;
+    let reported = '';
+    while (!signal.aborted) {
+      const problem = await work().then(() => '', errorMessage);
+      if (problem !== '' && problem !== reported && !signal.aborted) logger.warn(`backups: ${problem}`);
+      reported = problem;
+      await this.lifetime.pause(CHECK_MS);
+    }
+  }
+
+  private async backUpIfDue(): Promise<void> {
+    const schedule = await scheduleOf(await readLocalServer(this.local.directory.root));
+    if (schedule === undefined) return;
+    const { state, isRunning } = await this.readStore();
+    if (isRunning || dueAt(schedule, state) > systemClock.now()) return;
+    // A restart would interrupt it.
+    if ((await this.store.use((store) => lockHolder(store, this.local, 'upgrade'))) !== undefined) return;
+    const stdout = new PassThrough().resume();
+    await runSubcommand(this.local.directory, ['server', 'backup', 'scheduled'], {
+      stdout,
+      signal: this.lifetime.signal,
+    });
+  }
+
+  private async receive(): Promise<void> {
+    const { holders } = this;
+    for (const holder of holders.keys()) {
+      try {
+        if (this.servers.current().some(({ address }) => address === holder))
+          await receiveVolumes(this.receiver(), holder);
+        holders.delete(holder);
+      } catch (error) {
+        // The status reports a server that is down anyway.
+        holders.set(holder, error instanceof NoResponseError ? undefined : errorMessage(error));
+      }
+    }
+  }
+
+  /**
+   * For the first start of a server.
+   * @throws UserError if no other server responds: its pods could get empty volumes
+   */
+  private async expectVolumes(): Promise<void> {
+    const problems: string[] = [];
+    for (const server of this.holders.keys()) {
+      try {
+        await expectVolumes(this.receiver(), server);
+        return;
+      } catch (error) {
+        problems.push(errorMessage(error));
+      }
+    }
+    throw new UserError(`cannot ask the other servers which volumes are bound to this one: ${problems.join('; ')}`);
+  }
+
+  receiver(): Receiver {
+    const { directory, self } = this.local;
+    const { signal } = this.lifetime;
+    const { logger } = this;
+    const received = join(directory.server, 'received-volumes');
+    return { tls: administratorTls(directory), name: self.name, nodes: directory.nodes, received, logger, signal };
+  }
+
+  async status(): Promise<StatusSection> {
+    const { directory } = this.local;
+    const server = await readLocalServer(directory.root);
+    const schedule = await scheduleOf(server);
+    const { state, isRunning } = await this.readStore();
+    const { lines, problems, details } = describeState(state, schedule, isRunning, systemClock.now());
+    // `backupSchedule: off` says that the administrator backs up in another way.
+    const isUnset = schedule === undefined && server.config.options.backupSchedule === undefined;
+    const unsaved = isUnset ? describeUnsavedVolumes(await this.recentVolumes(), state, systemClock.now()) : [];
+    const awaited = (await awaitedMachines(directory)).map(
+      (name) =>
+        `restored volumes wait for the machine ${name}; join it with --node-name ${name}, or repeat an interrupted restore`,
+    );
+    const failures = [...this.holders].flatMap(([holder, problem]) =>
+      problem === undefined ? [] : `cannot receive restored volumes from ${holder}: ${problem}`,
+    );
+    return { lines: [...lines, ...awaited], problems: [...problems, ...unsaved, ...failures], details };
+  }
+
+  /** Commands poll the status while the API starts, so this does not wait long for it. The status reports an API that is down. */
+  private async recentVolumes(): Promise<readonly ClusterVolume[]> {
+    this.listing ??= listClusterVolumes(this.local)
+      .then(
+        (volumes) => {
+          this.volumes = volumes;
+        },
+        (err: unknown) => this.logger.debug({ err }, 'cannot list the volumes'),
+      )
+      .finally(() => {
+        this.listing = undefined;
+      });
+    await waitAtMost(systemClock, LIST_MS, this.listing);
+    return this.volumes;
+  }
+
+  private readStore() {
+    return this.store.use(async (store) => {
+      // A backup may begin or end between the reads.
+      const wasRunning = (await lockHolder(store, this.local, 'backup')) !== undefined;
+      const state = await readState(store, this.local);
+      return { state, isRunning: wasRunning || (await lockHolder(store, this.local, 'backup')) !== undefined };
+    });
+  }
+}

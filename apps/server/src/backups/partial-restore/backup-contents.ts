@@ -1,0 +1,104 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { json, text } from 'node:stream/consumers';
+import { type PersistentVolume, type PersistentVolumeClaim } from '#api';
+import { decodeJson, type KubernetesObject, systemClock } from '#machinery';
+import { type BackupManifest, type Manifest, readArchive, storeEntry, treeOf } from '#snapshot';
+import { openStore, restoreSnapshot } from '#store';
+import { userNames } from '#teams';
+import { boundVolumeOf } from '#volumes';
+import { createDecryptor } from '../../../../composition';
+import { reportFile, type ServerReport } from '../read-backup';
+
+/** Opens the backup for `read`, each time from its start. */
+export type BackupReader = (
+  read: (archive: AsyncIterable<Buffer>) => Promise<Manifest>,
+) => Promise<Manifest & { readonly backup: BackupManifest }>;
+
+export interface SavedObject {
+  /** Group and plural, as in the keys of the store: `core/pods`, `apps/deployments`. */
+  readonly resource: string;
+  readonly object: KubernetesObject;
+}
+
+export interface SavedVolume {
+  readonly name: string;
+  readonly node: string;
+  /** Its folder in the archive. */
+  readonly tree: string;
+  /** The disk space that it needs. Undefined if the backup lacks its data. */
+  readonly bytes: number | undefined;
+  /** A warning for the user if the saved data is incomplete or outdated. */
+  readonly flaw?: string;
+}
+
+export interface BackupContents {
+  readonly createdAt: string;
+  readonly objects: readonly SavedObject[];
+  readonly volumes: readonly SavedVolume[];
+}
+
+const BLOCK_BYTES = 4096;
+
+/** @param namespace empty for a cluster-scoped resource */
+export function findSaved(
+  { objects }: BackupContents,
+  resource: string,
+  namespace: string,
+  name: string,
+): KubernetesObject | undefined {
+  return objects.find(
+    (saved) =>
+      saved.resource === resource &&
+      saved.object.metadata?.name === name &&
+      (saved.object.metadata.namespace ?? '') === namespace,
+  )?.object;
+}
+
+/** The PersistentVolume to which a saved claim was bound when the backup was taken. */
+export function savedVolumeOf(contents: BackupContents, claim: PersistentVolumeClaim): PersistentVolume | undefined {
+  return boundVolumeOf(claim, (name) => findSaved(contents, 'core/persistentvolumes', '', name));
+}
+
+/**
+ * Verifies the whole backup, and reads all Namespaces, claims, PersistentVolumes and users, and the other objects of `namespace`.
+ * @param scratch an empty folder
+ */
+export async function readContents(read: BackupReader, scratch: string, namespace?: string): Promise<BackupContents> {
+  const file = join(scratch, storeEntry);
+  const sizes = new Map<string, number>();
+  const reports = new Map<string, ServerReport>();
+  let encryption: string | undefined;
+  const { backup, config, createdAt } = await read((archive) =>
+    readArchive(archive, async ({ header: { path, size }, content }) => {
+      const tree = treeOf(path);
+      const [, node = '', name] = path.split('/');
+      if (tree !== undefined) sizes.set(tree, (sizes.get(tree) ?? 0) + Math.max(size, BLOCK_BYTES));
+      else if (path === storeEntry) await writeFile(file, content);
+      else if (path === 'pki/encryption.yaml') encryption = await text(content);
+      else if (name === reportFile) reports.set(node, (await json(content)) as ServerReport);
+    }),
+  );
+  const volumes = backup.volumes.map(({ name, node, isSuperseded }): SavedVolume => {
+    const tree = `nodes/${node}/local-volumes/${name}`;
+    const saved = { name, node, tree, bytes: sizes.get(tree) };
+    if (isSuperseded)
+      return { ...saved, flaw: 'the backup has superseded data of it; an earlier or later backup may be better' };
+    const isPartial = reports.get(node)?.partial?.includes(name);
+    return isPartial ? { ...saved, flaw: 'the backup has an incomplete copy of its volume' } : saved;
+  });
+
+  const decrypt = await createDecryptor(config, encryption);
+  const directory = join(scratch, 'store');
+  await restoreSnapshot({ file, directory, revisionBump: 0 });
+  const store = await openStore({ directory, clock: systemClock });
+  const { kvs } = await store.range({ key: '/registry/', rangeEnd: '/registry0' }).finally(() => store.close());
+  const objects = kvs.flatMap(({ key, value }) => {
+    const [, resource = '', inNamespace = ''] = /^\/registry\/([^/]+\/[^/]+)\/(?:([^/]+)\/)?/.exec(key) ?? [];
+    const isUser = resource === 'core/serviceaccounts' && inNamespace === userNames.namespace;
+    const isAlwaysRead = isUser || /^core\/(namespaces|persistentvolume(claim)?s)$/.test(resource);
+    if (inNamespace !== namespace && !isAlwaysRead) return [];
+    return { resource, object: decodeJson(Buffer.from(decrypt(key, value)).toString()) as KubernetesObject };
+  });
+  return { createdAt, objects, volumes };
+}

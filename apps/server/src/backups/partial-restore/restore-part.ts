@@ -1,0 +1,162 @@
+import { mkdir, mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { resources } from '#api';
+import { type ObjectClient } from '#client';
+import { type AdministratorOptions, asAdministrator, toUserError } from '#cluster';
+import { type UploadedImage } from '#images/pins';
+import { errorMessage, formatBytes, groupBy, ignoring, UserError } from '#machinery';
+import { removeDirectory, roomIn } from '#host';
+import { stagingOf, unpack } from '#snapshot';
+import { alignColumns } from '#terminal';
+import { type ClusterVolume, listClusterVolumes } from '../../volumes/objects/cluster-volumes';
+import { restoreUploads } from '../uploaded-images';
+import { type LocalServer } from '../../machine/local-server';
+import { withClusterLock } from '../../machine/store-lock';
+import { checkClaimQuotas } from '../../volumes/objects/claim-quotas';
+import { type BackupReader, readContents } from './backup-contents';
+import { checkUnused, ClaimRestorer, type ClaimStep, type Transfer } from './claims';
+import { continueNamespace } from './continue-namespace';
+import { RestoreMachines } from './machines';
+import { CLAIMS, NAMESPACES, UPLOADED_IMAGES } from './object-rules';
+import { checkNamespace, describeObject, type Part, planObjects, type Step } from './plan';
+import { writeNamespace } from './team-limits';
+import { writeObjects } from './write-objects';
+
+export interface RestoreRequest extends Pick<AdministratorOptions, 'onBehalfOf'> {
+  readonly read: BackupReader;
+  readonly part: Part;
+  /** The machine for the volumes, instead of their own. */
+  readonly toNode?: string;
+  readonly overwrite: boolean;
+  readonly dryRun: boolean;
+  readonly say: (line: string) => void;
+  readonly signal: AbortSignal;
+}
+
+export interface RestoreResult {
+  readonly actions: readonly Step['action'][];
+  /** A message for each object that is not as in the backup. */
+  readonly problems: readonly string[];
+}
+
+/** Prints a plan, and restores a part of a backup into the running cluster. After an interruption, the same call completes it. */
+export async function restorePart(server: LocalServer, request: RestoreRequest): Promise<RestoreResult> {
+  const run = (scratch: string, signal: AbortSignal): Promise<RestoreResult> =>
+    asAdministrator({ dataDir: server.directory.root, onBehalfOf: request.onBehalfOf }, (client) =>
+      restore(server, client, scratch, { ...request, signal }),
+    );
+  if (request.dryRun) {
+    // The lock and the staging folder may belong to a running restore.
+    const folder = await mkdtemp(join(tmpdir(), 'nestor-dry-run-'));
+    return run(folder, request.signal).finally(() => removeDirectory(folder));
+  }
+  const { root, unpacked, scratch } = stagingOf(server.directory);
+  return withClusterLock(server, 'restore', async (_, lost) => {
+    const signal = AbortSignal.any([request.signal, lost]);
+    await removeDirectory(root);
+    for (const folder of [unpacked, scratch]) await mkdir(folder, { recursive: true, mode: 0o700 });
+    return run(scratch, signal).finally(() => removeDirectory(root));
+  });
+}
+
+async function restore(
+  server: LocalServer,
+  client: ObjectClient,
+  scratch: string,
+  request: RestoreRequest,
+): Promise<RestoreResult> {
+  const { read, part, say, signal } = request;
+  const { unpacked } = stagingOf(server.directory);
+  let advice = 'Nothing was changed.';
+  try {
+    const machines = new RestoreMachines(server, client, signal);
+    await checkRequest(client, machines, await listClusterVolumes(server), request);
+    const contents = await readContents(read, scratch, 'namespace' in part ? part.namespace : undefined);
+    const claims = new ClaimRestorer(client, machines, contents, await listClusterVolumes(server));
+    const steps: ClaimStep[] = [];
+    for (const step of await planObjects(client, contents, part, request.overwrite))
+      steps.push(step.saved.resource === CLAIMS ? await claims.plan(step, part, request.toNode) : step);
+    const transfers = steps.flatMap(({ transfer }) => transfer ?? []);
+    if (request.toNode !== undefined && transfers.length === 0)
+      say('--to-node has no effect, because no data of a volume is restored.');
+    await checkRoom(server, transfers);
+    const newClaims = steps.flatMap(({ transfer, action, manifest }) =>
+      transfer && action !== 'fill' ? manifest : [],
+    );
+    await checkClaimQuotas(client, newClaims);
+    say(alignColumns(steps.map((step) => [step.action, describeObject(step), step.note ?? ''])));
+    const actions = steps.map(({ action }) => action);
+    const problems = steps.flatMap((step) => (step.problem ? `${describeObject(step)}: ${step.problem}` : []));
+    if (request.dryRun) return { actions, problems };
+
+    const trees = new Set(transfers.map(({ volume }) => volume.tree));
+    const images = steps.filter(({ saved, action }) => saved.resource === UPLOADED_IMAGES && action !== 'skip');
+    const imageTree = `uploads/${images[0]?.saved.object.metadata?.namespace}`;
+    if (images.length > 0) trees.add(imageTree);
+    if (trees.size > 0)
+      await read((archive) => unpack(archive, server.directory, (problem) => problems.push(problem), trees));
+    advice = 'The restore is not complete. Run the command again to complete it.';
+    signal.throwIfAborted();
+    const rest = await writeNamespace(client, steps);
+    const namespace = steps.find(({ saved }) => saved.resource === NAMESPACES);
+    if (namespace !== undefined) await continueNamespace(client, namespace, contents.createdAt);
+    // The namespace may have got its quota only now, and no claim must be deleted whose successor would be refused.
+    await checkClaimQuotas(client, newClaims);
+    for (const [index, step] of rest.entries()) {
+      signal.throwIfAborted();
+      if (step.transfer !== undefined)
+        rest[index] = await claims.restore(step, step.transfer, join(unpacked, step.transfer.volume.tree), say);
+    }
+    if (images.length > 0) {
+      const manifests = images.map(({ manifest }) => manifest as UploadedImage);
+      await restoreUploads(server.directory, join(unpacked, imageTree), manifests, request);
+    }
+    const objects = rest.filter((step) => !images.includes(step));
+    problems.push(...(await writeObjects(client, objects, signal)));
+    for (const step of rest)
+      if (step.transfer !== undefined && step.action === 'create') await claims.waitUntilBound(step);
+    return { actions, problems };
+  } catch (cause) {
+    throw new UserError(`${errorMessage(toUserError(cause))}\n${advice}`, { cause });
+  }
+}
+
+/** Refuses what can be refused without the backup, which may take hours to read. Fails with a UserError. */
+async function checkRequest(
+  client: ObjectClient,
+  machines: RestoreMachines,
+  volumes: readonly ClusterVolume[],
+  { part, toNode, overwrite }: RestoreRequest,
+): Promise<void> {
+  if (toNode !== undefined) await machines.find(toNode);
+  if ('node' in part) return;
+  const namespace = 'claim' in part ? part.as.namespace : part.as;
+  checkNamespace(
+    namespace,
+    await ignoring(client.get(resources.namespaces, { namespace: '', name: namespace }), 'NotFound'),
+    part,
+  );
+  if (!('claim' in part) || !overwrite) return;
+  const current = volumes.find(({ claim, isBound }) => isBound && claim === `${namespace}/${part.as.name}`);
+  if (current === undefined) return;
+  // A missing directory is filled while its pods wait.
+  const staysInPlace = !current.isReplicated && (toNode ?? current.node) === current.node;
+  if (staysInPlace && !(await machines.find(current.node)).volumes.includes(current.name)) return;
+  await checkUnused(client, part.as, current);
+}
+
+/** All volumes are unpacked on this server. One that stays here exists twice while it is delivered. */
+async function checkRoom({ directory, self }: LocalServer, transfers: readonly Transfer[]): Promise<void> {
+  const size = ({ volume }: Transfer): number => volume.bytes ?? 0;
+  const check = (where: string, room: number, some: readonly Transfer[], extra = 0): void => {
+    const needed = some.reduce((sum, transfer) => sum + size(transfer), extra);
+    if (needed > room)
+      throw new UserError(
+        `the restore needs ${formatBytes(needed)} on ${where}, which has room for ${formatBytes(room)}; free space, or use another machine`,
+      );
+  };
+  const own = transfers.filter(({ machine }) => machine.name === self.name);
+  check(self.name, await roomIn(directory.root), transfers, Math.max(0, ...own.map(size)));
+  for (const [{ name, room }, some] of groupBy(transfers, ({ machine }) => machine)) check(name, room, some);
+}

@@ -1,0 +1,39 @@
+import { join } from 'node:path';
+import { Body, Controller, Inject } from '@nestjs/common';
+import { ignoreMissing, roomIn } from '#host';
+import { Operation } from '../machine/api/operation';
+import { type Receiver, receiveVolumes, transfers } from './restored-volumes';
+import { listVolumes } from './volume-source';
+
+/** Token of a function that returns this machine's `Receiver`, with its current certificate. */
+export const RECEIVER = Symbol('Receiver');
+
+export interface DiskReport {
+  /** The volumes whose directories exist. */
+  readonly volumes: readonly string[];
+  /** The bytes that restored volumes may take. */
+  readonly room: number;
+}
+
+/** Lets a server or a worker take volumes from the server that restores a part of a backup. */
+@Controller('restore')
+export class RestoreController {
+  constructor(@Inject(RECEIVER) private readonly receiver: () => Receiver) {}
+
+  /** Waits for a transfer that an interrupted restore has begun. */
+  @Operation('volumes')
+  async volumes(): Promise<DiskReport> {
+    const { nodes, name: node } = this.receiver();
+    const all = await transfers.run(() => listVolumes({ nodes }, node));
+    return {
+      volumes: all.filter(({ exists }) => exists).map(({ name }) => name),
+      room: (await roomIn(join(nodes, node, 'local-volumes')).catch(ignoreMissing)) ?? (await roomIn(nodes)),
+    };
+  }
+
+  /** Goes on if the caller is killed, so that the holder's copies do not stay behind. */
+  @Operation('receive')
+  receive(@Body('holder') holder: string): Promise<void> {
+    return receiveVolumes(this.receiver(), holder);
+  }
+}

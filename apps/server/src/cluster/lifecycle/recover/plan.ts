@@ -1,0 +1,221 @@
+import { type ServerAddress, type ServerIdentity } from '#cluster';
+import { descendsFrom, type PoolRecords } from '#volumes/replicated';
+import { compareRecoveries } from '../../membership/lineage';
+import { type Refusal } from '../../../machine/outcome';
+import { type LogPosition, type OwnStore, type Peer, refuseWithPeers } from '../store-facts';
+import { describeUnreadPool, listRoles } from '../volume-facts';
+
+export interface RecoverFacts {
+  readonly self: Pick<ServerIdentity, 'name' | 'address' | 'recoveries' | 'isSuperseded'>;
+  /** The address that the server is to have. Default: the present one. */
+  readonly address?: string;
+  /** The store is to come from a backup. */
+  readonly isFromBackup?: boolean;
+  /** Or what is wrong with its files. */
+  readonly store: OwnStore | string;
+  /** When the store's log was last written. */
+  readonly writtenAt?: string;
+  /** All other known servers, also those that do not respond. */
+  readonly peers: readonly Peer[];
+  /** The copies of replicated volumes in this server's pool, or why they cannot be read. */
+  readonly records: Readonly<PoolRecords> | string;
+}
+
+/** Makes this server the only member of a new store. It deletes no data. */
+export interface RecoverPlan {
+  readonly kind: 'recover';
+  readonly source: 'own-store' | 'backup';
+  readonly address: string;
+  readonly dropped: readonly ServerAddress[];
+  readonly keeps: readonly string[];
+  readonly loses: readonly string[];
+  /** What the plan could not find out. */
+  readonly unknown: readonly string[];
+}
+
+/** An earlier run has taken effect, so the server only has to start. */
+export interface AlreadyRecovered {
+  readonly kind: 'already-recovered';
+  readonly time: string;
+}
+
+export type RecoverRefusal = Refusal<
+  'majority-responds' | 'store-damaged' | 'store-intact' | 'no-voter' | 'only-server' | 'newer-elsewhere'
+>;
+
+export function planRecover(facts: RecoverFacts): RecoverPlan | AlreadyRecovered | RecoverRefusal {
+  if (facts.isFromBackup) return planFromBackup(facts);
+  const { self, store: own, peers, address = self.address } = facts;
+  const elsewhere = 'Run nestor server recover on another server. If no store is intact, add --from-backup';
+  const repair = 'If this server does not work, run nestor server repair';
+  if (peers.some(({ isServing }) => isServing))
+    return refuseWithPeers('majority-responds', `a majority of the servers responds. ${repair}`, peers);
+  if (typeof own === 'string')
+    return refuseWithPeers('store-damaged', `the store of this server is damaged: ${own}. ${elsewhere}`, peers);
+  const voters = own.members.filter(({ isLearner }) => !isLearner);
+  if (!voters.some(({ id }) => id === own.memberId))
+    return refuseWithPeers('no-voter', `this server was removed, or has not completed its join. ${elsewhere}`, peers);
+  const last = self.recoveries?.at(-1);
+  if (voters.length === 1 && !self.isSuperseded) {
+    if (last !== undefined && address === self.address) return { kind: 'already-recovered', time: last.time };
+    return refuseWithPeers(
+      'only-server',
+      'this is the only server, so it is a majority. nestor server repair starts it, also at a new address',
+    );
+  }
+
+  // A server whose store is still starting counts too.
+  const alive = peers.filter(({ lineage, store }) =>
+    lineage ? !lineage.needsRepair : store?.clusterId === own.clusterId,
+  );
+  const votes = 1 + alive.filter(({ name }) => voters.some((voter) => voter.name === name)).length;
+  if (!self.isSuperseded && 2 * votes > voters.length) {
+    const message = `a majority of the servers responds, with this one. ${repair}. Stop a server that cannot work`;
+    return refuseWithPeers('majority-responds', message, peers);
+  }
+  const isInNewerCluster = ({ lineage }: Peer): boolean =>
+    self.isSuperseded === true || compareRecoveries(lineage?.recoveries ?? [], self.recoveries) === 'newer';
+  // A server that has stood down counts here: its log may be the best one that is left.
+  const ahead =
+    alive.find(isInNewerCluster) ??
+    peers.filter(({ store }) => store?.isVoter !== false && compareLogs(store, own) === 'ahead').sort(newestFirst)[0];
+  if (ahead !== undefined)
+    return refuseWithPeers('newer-elsewhere', `${ahead.name} has newer data; run nestor server recover there`, peers);
+  const volumes = describeVolumes(facts);
+  return {
+    kind: 'recover',
+    source: 'own-store',
+    address,
+    dropped: peers.map(addressOf),
+    keeps: [
+      `the store at revision ${own.revision}, and ${own.undecidedEntries} later log entries that are not known to be committed`,
+      'all local volumes and running pods, and a copy of the old store',
+      'pods with local volumes on the dropped servers, which wait until those rejoin',
+      ...volumes.keeps,
+    ],
+    loses: [
+      ...(self.isSuperseded ? [`all changes since the recovery at ${last?.time}`] : []),
+      `changes that the other servers accepted without this one, whose log was last written at ${facts.writtenAt}`,
+      'if they still run behind a network partition, all that they accept until it ends; switch them off first',
+      ...volumes.loses,
+    ],
+    unknown: [...peers.flatMap((peer) => describeDoubt(peer, own)), ...volumes.unknown],
+  };
+}
+
+/** For a cluster in which no store is intact. Unlike `nestor server restore`, it keeps the volumes as they are. */
+function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
+  const { self, store, peers, address = self.address } = facts;
+  if (typeof store !== 'string')
+    return refuseWithPeers(
+      'store-intact',
+      'the store of this server is intact. Run nestor server recover without --from-backup, also to complete an interrupted recovery',
+    );
+  const intact = peers
+    .filter((peer) => peer.store?.isVoter !== false)
+    .find((peer) => (peer.lineage ? !peer.lineage.needsRepair : peer.store !== undefined));
+  if (intact !== undefined) {
+    const step = intact.isServing
+      ? 'run nestor server repair here'
+      : 'run nestor server recover there. If it has just started, it may not have found its damage yet';
+    const message = `${intact.name} has newer data than a backup; ${step}`;
+    return refuseWithPeers('newer-elsewhere', message, peers);
+  }
+  const outdated = findOutdatedPrimaries(self.name, facts);
+  const [better] = peers
+    .filter(({ records }) => records !== undefined)
+    .map(({ name }) => ({ name, count: findOutdatedPrimaries(name, facts).length }))
+    .sort((a, b) => a.count - b.count);
+  if (better !== undefined && better.count < outdated.length) {
+    const claims = outdated.map(({ claim }) => claim).join(', ');
+    const message = `pods would start here on outdated data of ${claims}; run nestor server recover --from-backup on ${better.name}`;
+    return refuseWithPeers('newer-elsewhere', message, peers);
+  }
+  const volumes = describeVolumes(facts);
+  return {
+    kind: 'recover',
+    source: 'backup',
+    address,
+    dropped: peers.map(addressOf),
+    keeps: ['the files of all local and replicated volumes, and a copy of the damaged store', ...volumes.keeps],
+    loses: [
+      'all later changes of objects. Later pods stop, and the data of later claims stays without a claim',
+      ...volumes.loses,
+    ],
+    unknown: [
+      ...peers.flatMap(({ name, store: log }) =>
+        log ? `whether the intact store of ${name} is newer than the backup` : [],
+      ),
+      ...volumes.unknown,
+    ],
+  };
+}
+
+/** As in Raft's elections: a longer log from an earlier term ends with entries that were never committed. */
+function compareLogs(other: LogPosition | undefined, own: LogPosition): 'ahead' | 'not-ahead' | 'unknown' {
+  if (other?.clusterId !== own.clusterId) return 'unknown';
+  if (other.lastTerm === undefined || own.lastTerm === undefined)
+    return other.lastIndex > own.lastIndex ? 'ahead' : 'unknown';
+  return (other.lastTerm - own.lastTerm || other.lastIndex - own.lastIndex) > 0 ? 'ahead' : 'not-ahead';
+}
+
+function newestFirst({ store: a }: Peer, { store: b }: Peer): number {
+  return (b?.lastTerm ?? 0) - (a?.lastTerm ?? 0) || (b?.lastIndex ?? 0) - (a?.lastIndex ?? 0);
+}
+
+/** Empty for a server that is lost, or that is known to have no newer data. */
+function describeDoubt({ name, lineage, store, state }: Peer, own: LogPosition): string[] {
+  const order = compareLogs(store, own);
+  if (order === 'not-ahead' || (lineage === undefined && store === undefined)) return [];
+  let cause = store === undefined ? `its log cannot be read (${state})` : 'it does not report the end of its log';
+  if (store !== undefined && store.clusterId !== own.clusterId)
+    cause = 'its store is from the other side of a recovery';
+  if (order === 'ahead') cause = 'its log is newer, but it is no voter';
+  return [`whether the survivor ${name} has acknowledged changes that this server lacks: ${cause}`];
+}
+
+/** The volumes for which `server` has missed a failover: its disk says that it is the primary, but `successor` has taken over. */
+function findOutdatedPrimaries(
+  server: string,
+  { self, records, peers }: RecoverFacts,
+): { claim: string; successor: string }[] {
+  const pools = [{ name: self.name, records: typeof records === 'string' ? {} : records }, ...peers];
+  const copies = pools.find(({ name }) => name === server)?.records ?? {};
+  return Object.entries(copies).flatMap(([volume, copy]) => {
+    const later = pools.flatMap((pool) => pool.records?.[volume] ?? []).find((other) => descendsFrom(other, copy));
+    return copy.hasLive && later ? { claim: copy.owner?.claim ?? volume, successor: later.primary } : [];
+  });
+}
+
+function describeVolumes(facts: RecoverFacts): Pick<RecoverPlan, 'keeps' | 'loses' | 'unknown'> {
+  const { self, records, peers } = facts;
+  const { primary, standby } = listRoles(records, self.name);
+  const keeps: string[] = [];
+  const loses = findOutdatedPrimaries(self.name, facts).map(
+    ({ claim, successor }) =>
+      `the writes to ${claim} since it moved to ${successor}. Its pod starts here on the older data; ` +
+      `after ${successor} has rejoined, nestor volume rollback returns to the newer data`,
+  );
+  const unknown = describeUnreadPool(records);
+  for (const peer of peers)
+    if (primary.length > 0 && peer.lineage !== undefined && peer.records === undefined)
+      unknown.push(`whether ${peer.name} has newer data of ${primary.join(', ')}: it does not report its volumes`);
+  if (primary.length > 0)
+    keeps.push(`the replicated volumes ${primary.join(', ')}, of which this server is the primary`);
+  if (standby.length > 0)
+    keeps.push(
+      `the standby copies of ${standby.join(', ')}. Their pods wait until the primary rejoins, or until nestor volume promote`,
+    );
+  if (primary.length + standby.length > 0 && peers.length > 0) {
+    loses.push(
+      'writes to these replicated volumes that only the dropped servers have. If a volume has continued here when they rejoin, ' +
+        'those writes are kept aside in a snapshot',
+    );
+    unknown.push('which replicated volumes only the dropped servers have; nestor volume list shows them afterwards');
+  }
+  return { keeps, loses, unknown };
+}
+
+function addressOf({ name, address }: ServerAddress): ServerAddress {
+  return { name, address };
+}

@@ -1,0 +1,165 @@
+import { existsSync } from 'node:fs';
+import { rm, rmdir } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { resources } from '#api';
+import {
+  asAdministrator,
+  createDataDirectory,
+  readKnownServers,
+  readServerIdentity,
+  serverDirectory,
+  type ServerDirectory,
+  storedVolumes,
+  toUserError,
+} from '#cluster';
+import { errorMessage, formatTime, ignoring, UserError } from '#machinery';
+import { readOptional, removeDirectory } from '#host';
+import { stagingOf } from '#snapshot';
+import { type Dialog, withInterruption } from '#terminal';
+import { volumePools } from '#volumes/replicated';
+import { describeGaps } from '../../../backups/backup-catalog';
+import { backupAt, readKey, withLocation } from '../../../backups/open-location';
+import { inspectBackup, installBackup, stageBackup } from '../../../backups/stage-backup';
+import { checkedAddress } from '../../../machine/own-address';
+import { markSilent } from '../../membership/former-servers';
+import { restoredServerAnnotation } from '../../membership/protocol';
+import { describeConsequences, dryRunNote } from '../dialog';
+import { unlessRefused } from '../../../machine/outcome';
+import { write } from '../setup/join';
+import { joinCommand } from '../setup/join-command';
+import { launchServer, resumeServer, type Setup } from '../setup/launch';
+import { beginCheck } from '../setup/machine-checks';
+import { createRecovery } from '../setup/maintenance';
+import { hasLeftovers } from '../setup/removal';
+import { adaptSettings, collectTarget, type RestoreOptions } from './collect';
+import { checkTarget, planRestore } from './plan';
+
+/** What is left to do when the server is ready. It is in a file until then, so that a killed restore can be repeated. */
+interface RestoreRecord {
+  readonly url: string;
+  readonly name: string;
+  readonly others: readonly string[];
+  readonly workers: readonly string[];
+  readonly gaps: readonly string[];
+}
+
+const recordFile = ({ server }: ServerDirectory): string => join(server, 'restore.json');
+
+/** Makes this empty machine the first server of the cluster in a backup. */
+export async function restoreServer(dialog: Dialog, backup: string, options: RestoreOptions): Promise<void> {
+  const directory = serverDirectory(options.dataDir);
+  (await beginCheck(directory, options.foreground)).conclude();
+  await withInterruption(async (signal) => {
+    if (existsSync(directory.serverFile)) return resume(dialog, directory, backupAt(backup).url, options, signal);
+    const prepare = (): Promise<Setup> => prepareRestore(dialog, directory, backup, options, signal);
+    if (!options.dryRun) return launchServer(dialog, directory, prepare, options.foreground, signal);
+    if (await hasLeftovers(directory))
+      dialog.say(
+        `This first cleans up after an interrupted command in ${directory.root}, as nestor server leave does.`,
+      );
+    else await prepare();
+    dialog.say(dryRunNote);
+  });
+}
+
+async function resume(
+  dialog: Dialog,
+  directory: ServerDirectory,
+  url: string,
+  options: RestoreOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const text = await readOptional(recordFile(directory));
+  const record = JSON.parse(text ?? 'null') as RestoreRecord | null;
+  if (record?.url !== url)
+    throw new UserError(
+      'this machine is a server; a restore needs an empty one. If only the store is lost, nestor server recover --from-backup keeps the volumes. Otherwise nestor server leave --force --delete-volumes empties it; a backup of the store cannot bring those volumes back',
+    );
+  if (options.dryRun) return dialog.say(`This completes the interrupted restore of ${url}.\n${dryRunNote}`);
+  await resumeServer(dialog, directory, options, signal, () => finish(dialog, directory, record));
+}
+
+/** Verifies the backup, and prints the plan. Except in a dry run, it unpacks the backup into the folder `restore` meanwhile. */
+async function prepareRestore(
+  dialog: Dialog,
+  directory: ServerDirectory,
+  backup: string,
+  options: RestoreOptions,
+  signal: AbortSignal,
+): Promise<Setup> {
+  const { dryRun } = options;
+  const target = await collectTarget(directory, options);
+  const refusal = checkTarget(target);
+  if (refusal !== undefined) throw new UserError(refusal.message);
+  const address = checkedAddress(options.address);
+  const key = await readKey(options.keyFile);
+  const { url, location, name } = backupAt(backup);
+  const isNew = !existsSync(directory.root);
+  try {
+    if (!dryRun) await createDataDirectory(directory).then(() => removeDirectory(directory.restore));
+    dialog.say(`Reading ${url}`);
+    const staged = await withLocation({ ...options, location, signal }, (opened) => {
+      const source = { location: opened, name, key };
+      if (dryRun) return inspectBackup(source, signal);
+      return stageBackup(directory, source, (message) => dialog.warn(`Note: ${message}.`), signal);
+    });
+    const gaps = describeGaps(staged);
+    const plan = unlessRefused(planRestore({ ...target, backup: staged.backup, author: staged.machineName, gaps }));
+    const { self, cluster, files } = await adaptSettings(
+      dialog,
+      directory,
+      staged,
+      { name: plan.name, address },
+      options,
+    );
+    const time = formatTime(Date.parse(staged.createdAt));
+    dialog.say(
+      `This restores the cluster of ${time} as the server ${self.name} at ${address}.${describeConsequences(plan)}`,
+    );
+    const record = { url, name: self.name, others: plan.others, workers: plan.workers, gaps };
+    return {
+      copiedVolumes: storedVolumes(join(stagingOf(directory).unpacked, 'nodes')).map((path) => basename(path)),
+      prepare: async () => {
+        await write(directory.clusterFile, `${JSON.stringify(cluster)}\n`);
+        await write(recordFile(directory), JSON.stringify(record));
+        await installBackup(directory, staged, self);
+        for (const [file, content] of files) await write(file, content);
+        const recoveries = [createRecovery({ name: self.name, address }, [])];
+        await write(directory.serverFile, `${JSON.stringify({ ...self, recoveries })}\n`);
+      },
+      finish: () => finish(dialog, directory, record),
+    };
+  } catch (error) {
+    if (!dryRun) await removeDirectory(directory.restore);
+    if (!dryRun && isNew && existsSync(directory.root)) await rmdir(directory.root);
+    throw new UserError(`${errorMessage(toUserError(error))}\nNothing was changed.`, { cause: error });
+  }
+}
+
+async function finish({ say, warn }: Dialog, directory: ServerDirectory, record: RestoreRecord): Promise<void> {
+  const { others } = record;
+  await asAdministrator({ dataDir: directory.root }, async (client) => {
+    const patch = { metadata: { annotations: { [restoredServerAnnotation]: 'true' } } };
+    const self = readServerIdentity(directory);
+    // Servers may have joined while a killed restore waited for its repetition.
+    const joined = readKnownServers(directory, self).map(({ name }) => name);
+    const restore = self.recoveries?.[0];
+    for (const name of others.filter((other) => !joined.includes(other))) {
+      await ignoring(client.patch(resources.nodes, { namespace: '', name }, 'merge', patch), 'NotFound');
+      await ignoring(client.delete(volumePools, { namespace: '', name }), 'NotFound');
+    }
+    for (const node of (await client.list(resources.nodes)).items)
+      if (restore !== undefined && !joined.includes(node.metadata?.name ?? '')) await markSilent(client, node, restore);
+  });
+  for (const gap of record.gaps) warn(`Note: the backup ${gap}.`);
+  const command = await joinCommand(directory);
+  const joins = others.map((name) => `  ${command} --node-name ${name}\n`).join('');
+  const advice = `\nThe other servers get their volumes when they join under their old names. Run one line on each empty machine:\n\n${joins}`;
+  const workers = record.workers.map(
+    (name) => `The worker ${name} gets its volumes with the command of nestor token create, and --node-name ${name}.\n`,
+  );
+  say(
+    `The server ${record.name} is ready.\n${joins && advice}\n${workers.join('')}kubectl:  export KUBECONFIG=${directory.kubeconfig}`,
+  );
+  await rm(recordFile(directory));
+}

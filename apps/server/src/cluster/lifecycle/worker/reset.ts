@@ -1,0 +1,111 @@
+import { existsSync, lstatSync } from 'node:fs';
+import { rmdir } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import {
+  defaultDataDirectory,
+  deletedPrefix,
+  hasOnlyVolumes,
+  inspectDirectory,
+  removeData,
+  removeFromHost,
+  reportLeftovers,
+  reportRemaining,
+  someOf,
+  storedVolumes,
+} from '#cluster';
+import { UserError } from '#machinery';
+import { type Dialog } from '#terminal';
+import { KubeletFiles } from '../../../../../composition';
+import { lockWorker, readWorkerNetwork, type WorkerNetwork } from '../../worker/worker-record';
+import { hasWorkerUnit, removeWorkerUnit } from '../setup/systemd';
+
+/** What a node agent creates in its `DATA_DIR`. */
+const agentFolders = ['identity', 'images', 'native', 'nodes', 'restore'];
+
+export interface ResetOptions extends Partial<WorkerNetwork> {
+  readonly dataDir?: string;
+  readonly deleteVolumes: boolean;
+}
+
+/**
+ * Removes the containers, networks, rules and files of a cluster's node agents from this machine, like `kubeadm reset`. Stop the
+ * agents first. Keeps local volumes unless `deleteVolumes` is set, the Node objects, files that no agent created, and the directory itself,
+ * which may be a mount point.
+ */
+export async function resetWorker({ say: progress }: Dialog, options: ResetOptions): Promise<void> {
+  const { dataDir = defaultDataDirectory(process.env), deleteVolumes } = options;
+  const root = resolve(dataDir);
+  if (!existsSync(root)) throw new UserError(`${root} does not exist`);
+  const agents = await findAgents(root);
+  const dataDirs = agents.map(({ directory }) => directory);
+  const { clusterName: cluster, clusterCidr: ranges = '10.244.0.0/16' } = await checkAgents(dataDirs, options);
+  for (const directory of dataDirs) {
+    await removeWorkerUnit(directory);
+    await new KubeletFiles(directory).removeNetwork();
+  }
+  const [clusterCidr = '', ipv6ClusterCidr] = ranges.split(',');
+  const leftovers =
+    cluster === undefined ? [] : await removeFromHost({ cluster, clusterCidr, ipv6ClusterCidr, dataDirs }, progress);
+  const remaining: string[] = [];
+  for (const { directory, folders } of agents) {
+    progress(`removing the agent's files in ${directory}`);
+    remaining.push(...(await removeData(directory, folders, deleteVolumes ? 'all' : [], progress)));
+    const { own, foreign } = await inspectDirectory(directory);
+    if (directory !== root && own.length + foreign.length === 0) await rmdir(directory);
+  }
+  const { own, foreign } = await inspectDirectory(root);
+  if (own.length + foreign.length > 0) progress(`kept in ${root}: ${someOf([...own, ...foreign])}`);
+  if (!deleteVolumes && dataDirs.some((directory) => storedVolumes(join(directory, 'nodes')).length > 0))
+    progress('To delete the local volumes, too, add --delete-volumes.');
+  reportLeftovers(leftovers);
+  reportRemaining(remaining);
+}
+
+/**
+ * @returns the network to remove. It has no name if an earlier reset has left only volumes
+ * @throws UserError if an agent is running, or if a wrong or unknown name would leave its devices and rules behind
+ */
+async function checkAgents(
+  dataDirs: readonly string[],
+  given: Partial<WorkerNetwork>,
+): Promise<Partial<WorkerNetwork>> {
+  let { clusterName, clusterCidr } = given;
+  for (const directory of dataDirs) {
+    const lock = await lockWorker(directory);
+    const how = hasWorkerUnit(directory) ? ': systemctl stop nestor-worker' : '';
+    if (lock === undefined) throw new UserError(`nestor node join is running on ${directory}; stop it first${how}`);
+    await lock.release();
+    const recorded = await readWorkerNetwork(directory);
+    clusterName ??= recorded?.clusterName;
+    clusterCidr ??= recorded?.clusterCidr;
+    if (recorded !== undefined && recorded.clusterName !== clusterName)
+      throw new UserError(`${directory} belongs to the cluster ${recorded.clusterName}, not to ${clusterName}`);
+    if (
+      clusterName === undefined &&
+      (existsSync(join(directory, 'native')) || !hasOnlyVolumes(join(directory, 'nodes')))
+    )
+      throw new UserError(`${directory} does not name its cluster; give the agent's CLUSTER_NAME as --cluster-name`);
+  }
+  return { clusterName, clusterCidr };
+}
+
+/** The directories of agents: `root` itself, and those directly in it. The data directory of `nestor up` is none. */
+async function findAgents(root: string): Promise<{ directory: string; folders: string[] }[]> {
+  const { foreign } = await inspectDirectory(root);
+  const below = foreign.map((name) => join(root, name)).filter((path) => lstatSync(path).isDirectory());
+  const agents = [];
+  for (const directory of [root, ...below]) {
+    const { own } = await inspectDirectory(directory);
+    if (own.includes('cluster.json')) {
+      if (directory === root)
+        throw new UserError(
+          `${root} has a whole cluster; nestor down --purge or nestor server leave, with --data-dir ${root}, removes it`,
+        );
+    } else {
+      const folders = own.filter((name) => agentFolders.includes(name) || name.startsWith(deletedPrefix));
+      // Images alone may wait for the first `nestor up`.
+      if (folders.some((name) => name !== 'images')) agents.push({ directory, folders });
+    }
+  }
+  return agents;
+}

@@ -1,0 +1,117 @@
+import { version } from '#cluster';
+import { systemClock, UserError } from '#machinery';
+import { SettingsError } from '#process';
+import { StoreError } from '#store';
+import { type Dialog, withInterruption } from '#terminal';
+import { ClusterConfig, keys, readNamedFiles, readValues } from '../../../../composition';
+import { type LocalServer, readLocalServer } from '../../machine/local-server';
+import { withClusterLock } from '../../machine/store-lock';
+import { restartedServers } from '../upgrade/restarted-servers';
+import { type RestartOptions } from '../upgrade/rolling-restart';
+import { checkNewVirtualAddress } from '../../machine/virtual-address/address-checks';
+import { checkServerSettings, checkSupportedKeys } from './check-settings';
+import { fixedKeys } from './differences';
+import { type ConfiguredCluster, rollingChange, undoChange } from './rolling-change';
+import { type SettingsChange } from './settings.service';
+
+/** A key with its new value. Null removes the key. */
+type Assignment = readonly [path: string, text: string | null];
+
+const source = 'the command line';
+
+/** Changes `cluster.yaml` on all servers, and restarts one at a time. */
+export class ClusterSettings {
+  /** @param timeoutMs how long each server may take to become healthy */
+  constructor(
+    private readonly dialog: Dialog,
+    private readonly dataDir: string,
+    private readonly timeoutMs: number,
+  ) {}
+
+  /** Validates the values before it changes a server, and undoes them if a server does not become healthy. */
+  async change(assignments: readonly Assignment[]): Promise<void> {
+    const local = await readLocalServer(this.dataDir);
+    const given = parseAssignments(assignments);
+    checkSupportedKeys(given);
+    const paths = assignments.map(([path]) => path);
+    // Some settings need these two, which may be set already. Other saved values must not keep a change from correcting them.
+    const needed = paths.includes('dashboardDomain') ? ['ingress', 'acmeEmail'] : ['ingress'];
+    const saved = [...local.config.values].filter(([path]) => needed.includes(path));
+    await checkServerSettings(new ClusterConfig(new Map([...saved, ...given.values])), source);
+    const texts = Object.fromEntries(paths.map((path) => [path, given.values.get(path)?.text ?? null]));
+    const cluster = configuredCluster(local, { texts, files: readNamedFiles(given.values) });
+    if (given.options.virtualAddress !== local.config.options.virtualAddress) {
+      // After an interrupted change, one of the servers may hold the address already.
+      const states = await Promise.allSettled(cluster.servers.map((name) => cluster.isChanging(name)));
+      if (!states.some((state) => state.status === 'fulfilled' && state.value))
+        await checkNewVirtualAddress(given, local.self);
+    }
+    // An upgrade restarts servers too, so both take the same lock.
+    await withInterruption((interrupted) =>
+      withClusterLock(local, 'upgrade', (_, lost) =>
+        rollingChange(cluster, this.restartOptions(AbortSignal.any([interrupted, lost]))),
+      ),
+    );
+  }
+
+  /** Undoes a change that was interrupted. */
+  async undo(): Promise<void> {
+    const local = await readLocalServer(this.dataDir);
+    await withInterruption(async (signal) => {
+      const undo = (): Promise<void> => undoChange(configuredCluster(local), this.restartOptions(signal));
+      await withClusterLock(local, 'upgrade', undo).catch((error: unknown) => {
+        // The change may have stopped the store, which has the lock.
+        if (error instanceof UserError && error.cause instanceof StoreError) return undo();
+        throw error;
+      });
+    });
+  }
+
+  private restartOptions(signal: AbortSignal): RestartOptions {
+    return { version, timeoutMs: this.timeoutMs, signal, clock: systemClock, say: this.dialog.say };
+  }
+}
+
+/**
+ * @returns settings that have only the given values
+ * @throws UserError
+ */
+function parseAssignments(assignments: readonly Assignment[]): ClusterConfig {
+  try {
+    const values = assignments.flatMap(([path, text]) => {
+      const data = path.split('.').reduceRight<unknown>((value, name) => ({ [name]: value }), text);
+      const read = readValues(data, { directory: process.cwd(), sourceOf: () => source });
+      if (!keys.has(path)) throw new UserError(`${path} is a section; nestor config lists its keys`);
+      const [, reason] = fixedKeys.find(([pattern]) => pattern.test(path)) ?? [];
+      if (reason === undefined) return [...read];
+      throw new UserError(`this command does not change ${path}, because ${reason}; edit cluster.yaml instead`);
+    });
+    return new ClusterConfig(new Map(values));
+  } catch (error) {
+    throw error instanceof SettingsError ? new UserError(error.message, { cause: error }) : error;
+  }
+}
+
+function configuredCluster(local: LocalServer, change?: SettingsChange): ConfiguredCluster {
+  const servers = restartedServers(local);
+  const { ask } = servers;
+  return {
+    ...servers,
+    check: async (name) => {
+      // A restart would otherwise upgrade the server, without a backup.
+      const [running, installed] = await Promise.all([
+        servers.health(name),
+        ask<string>(name, 'upgrade/installed', {}, 60_000),
+      ]);
+      if (running.version !== version || installed !== version)
+        throw new UserError(
+          `it runs ${running.version}, has ${installed} installed, and this command is ${version}; run nestor upgrade first`,
+        );
+      await ask(name, 'settings/check', change, 60_000);
+    },
+    isChanging: (name) => ask(name, 'settings/changing'),
+    apply: (name) => ask(name, 'settings/apply', change),
+    undo: (name) => ask(name, 'settings/undo'),
+    commit: (name) => ask(name, 'settings/commit'),
+  };
+}

@@ -1,0 +1,52 @@
+import { groupBy } from '#machinery';
+import { type ServerStatus } from '../../machine/processes/server-status';
+
+/** The `details` of the section `settings` in a server's status. */
+export interface SettingsDetails {
+  /** A digest of each value that is not the default, by key. If the value names a file, the digest is of the file's content. */
+  readonly digests: Readonly<Record<string, string>>;
+  /** Whether `nestor server config` has made a change here that it has neither committed nor undone. */
+  readonly isChanging: boolean;
+}
+
+/** These keys describe one machine, so they are neither compared nor set on all servers. */
+const machineKeys = /^(runtime|logs|dashboard|components\.(node-agent\.NODE_(NAME|IP\w*)|dashboard\.LISTEN_ADDRESS))$/;
+/** The keys that `nestor server config set` refuses, with the reasons. */
+export const fixedKeys: readonly (readonly [RegExp, string])[] = [
+  [machineKeys, 'it describes one machine'],
+  [/^port$/, 'workers and kubeconfigs would lose the API'],
+  [/\.ENCRYPTION_PROVIDER_CONFIG$/, 'an undo could leave Secrets that no server can decrypt'],
+];
+/** Servers may differ in these keys on purpose, for example because of their hardware. */
+const freeKeys =
+  /^((backup(Location|Schedule)|replicatedVolumes)$|components\.(logs|dashboard|node-agent)\.(?!OVERLAY$))/;
+
+/** Compares the `cluster.yaml` of the servers that report it. Values are not shown, because they may be secrets. */
+export function findDifferences(servers: readonly ServerStatus[]) {
+  const reports = servers.flatMap(({ name, sections }) => {
+    const details = sections['settings']?.details as SettingsDetails | undefined;
+    return details === undefined ? [] : { name, ...details };
+  });
+  const names = (group: typeof reports): string => group.map(({ name }) => name).join(', ');
+  const problems: { id: string; summary: string; nextStep: string }[] = [];
+  const notes: string[] = [];
+  const changing = reports.filter(({ isChanging }) => isChanging);
+  if (changing.length > 0) {
+    problems.push({
+      id: 'differences/unfinished',
+      summary: `a change of settings has not finished on ${names(changing)}`,
+      nextStep: 'if its command has ended, run that command again, or run nestor server config undo',
+    });
+  }
+  for (const key of new Set(reports.flatMap(({ digests }) => Object.keys(digests)))) {
+    const groups = [...groupBy(reports, ({ digests }) => digests[key]).values()];
+    if (groups.length === 1 || machineKeys.test(key)) continue;
+    const summary = `${key} in cluster.yaml differs between ${groups.map((group) => `(${names(group)})`).join(' and ')}`;
+    const nextStep = fixedKeys.some(([pattern]) => pattern.test(key))
+      ? 'give it the same value in cluster.yaml of each server, and restart the servers that you have changed'
+      : `run nestor server config set ${key}=<value>`;
+    if (freeKeys.test(key) || changing.length > 0) notes.push(summary);
+    else problems.push({ id: `differences/${key}`, summary, nextStep });
+  }
+  return { problems, notes };
+}

@@ -1,0 +1,167 @@
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Injectable } from '@nestjs/common';
+import { asAdministrator } from '#cluster';
+import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from '#host';
+import { errorMessage, ignoring, UserError } from '#machinery';
+import { SettingsError } from '#process';
+import { volumePools } from '#volumes/replicated';
+import { checkConfig, ClusterConfig, keys, readConfigFile, readNamedFiles, type Values } from '../../../../composition';
+import { locationOptionsOf, withLocation } from '../../backups/open-location';
+import { reserveDomain } from '../../machine/dashboard/domain-objects';
+import { LocalServer, readLocalServer, type StatusSection } from '../../machine/local-server';
+import { HostCheck, listServerUses } from '../../machine/host-check';
+import { checkOverlay } from '../../machine/overlay-checks';
+import { checkIngressPorts } from '../../machine/port-checks';
+import { hasExternalDatabase } from '../../machine/processes/optional-services';
+import { checkVirtualAddress } from '../../machine/virtual-address/address-checks';
+import { checkPool, hasPool, removePool } from '../../volumes/pool/pool-files';
+import { checkServerSettings } from './check-settings';
+import { type SettingsDetails } from './differences';
+
+/** Values by key. Null removes the key. */
+type Texts = Readonly<Record<string, string | null>>;
+
+export interface SettingsChange {
+  readonly texts: Texts;
+  /** The content of the files that the values name, in base64 by key. Each server uses a copy of its own. */
+  readonly files: Readonly<Record<string, string>>;
+}
+
+const digest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 12);
+
+/** Edits this server's `cluster.yaml`. It needs neither the store nor the API, which a wrong setting may have stopped. */
+@Injectable()
+export class SettingsService {
+  /** Has the earlier values from `apply` until `commit`. */
+  private readonly undoFile: string;
+
+  constructor(private readonly local: LocalServer) {
+    this.undoFile = join(local.directory.server, 'settings-undo.json');
+  }
+
+  async status(): Promise<StatusSection> {
+    try {
+      const { values } = (await readLocalServer(this.local.directory.root)).config;
+      const files = readNamedFiles(values);
+      const digests = [...values]
+        .filter(([, { key, text }]) => text !== key.setting.default)
+        .map(([path, { text }]) => [path, digest(files[path] ?? text)] as const);
+      const details: SettingsDetails = { digests: Object.fromEntries(digests), isChanging: this.isChanging() };
+      const pending = details.isChanging ? '' : this.pendingKeys().join(', ');
+      return { lines: [], problems: pending ? [`changes in cluster.yaml need a restart: ${pending}`] : [], details };
+    } catch (error) {
+      return { lines: [], problems: [`its cluster.yaml is invalid: ${errorMessage(error)}`] };
+    }
+  }
+
+  isChanging(): boolean {
+    return existsSync(this.undoFile);
+  }
+
+  /** The keys whose values in the file take effect only after a restart. Backups read the file each time. */
+  pendingKeys(): string[] {
+    const [running, saved] = [this.local.config.values, readConfigFile(this.local.directory).values];
+    const differing = [...keys.values()].filter(
+      ({ path, setting }) =>
+        (running.get(path)?.text ?? setting.default) !== (saved.get(path)?.text ?? setting.default),
+    );
+    return differing.map(({ path }) => path).filter((path) => !path.startsWith('backup'));
+  }
+
+  /**
+   * Changes nothing.
+   * @throws UserError if this server could not run with the change
+   */
+  async check(change: SettingsChange): Promise<void> {
+    const { directory, self } = this.local;
+    const drafts = join(directory.settingFiles, 'drafts');
+    try {
+      const config = new ClusterConfig(withTexts(readConfigFile(directory).values, await copyFiles(change, drafts)));
+      await checkConfig(config, directory);
+      await checkServerSettings(config, 'the new settings');
+      checkOverlay(config);
+      const [host, used] = [new HostCheck(directory.root), listServerUses(this.local.config, self.runtime)];
+      await host.require(listServerUses(config, self.runtime).filter((use) => !used.includes(use)));
+      host.conclude();
+      await checkIngressPorts(this.local.config, config);
+      if ('replicatedVolumes' in change.texts) await checkPool(directory, config.options.replicatedVolumes);
+      if ('virtualAddress' in change.texts) checkVirtualAddress(config, self);
+      if (change.texts['dashboardDomain']) await this.checkNewDomain(config, change.texts['dashboardDomain']);
+      if (Object.keys(change.texts).some((path) => path.startsWith('backup')))
+        await withLocation(locationOptionsOf({ directory, config }), () => Promise.resolve());
+    } catch (error) {
+      throw error instanceof SettingsError ? new UserError(error.message, { cause: error }) : error;
+    } finally {
+      await rm(drafts, { recursive: true, force: true });
+    }
+  }
+
+  async apply(change: SettingsChange): Promise<void> {
+    if (this.isChanging()) throw new UserError('an earlier change has not finished; run nestor server config undo');
+    const { values } = readConfigFile(this.local.directory);
+    const earlier = Object.keys(change.texts).map((path) => [path, values.get(path)?.text ?? null]);
+    await writeFileAtomically(this.undoFile, JSON.stringify(Object.fromEntries(earlier)));
+    await this.write(await copyFiles(change, this.local.directory.settingFiles));
+  }
+
+  /** Puts the earlier values back, and keeps other edits of the file. It can be repeated until `commit`. */
+  async undo(): Promise<void> {
+    await this.write(JSON.parse((await readPrivateFile(this.undoFile)) ?? '{}') as Texts);
+  }
+
+  async commit(): Promise<void> {
+    const { directory, config, self } = this.local;
+    await rm(this.undoFile, { force: true });
+    if (config.options.replicatedVolumes !== undefined || !hasPool(directory)) return;
+    // The pool has been turned off. The check refuses if it has got a volume meanwhile.
+    await checkPool(directory, undefined);
+    await asAdministrator({ dataDir: directory.root }, (client) =>
+      ignoring(client.delete(volumePools, { namespace: '', name: self.name }), 'NotFound'),
+    );
+    await removePool(directory);
+  }
+
+  private async checkNewDomain(config: ClusterConfig, domain: string): Promise<void> {
+    try {
+      await asAdministrator({ dataDir: this.local.directory.root }, (client) => reserveDomain(client, domain, true));
+      if (!hasExternalDatabase(config, 'dashboard'))
+        await (await import('#postgres')).findPrograms(undefined, undefined);
+    } catch (cause) {
+      throw new UserError(`the dashboard cannot run at ${domain}: ${errorMessage(cause)}`, { cause });
+    }
+  }
+
+  private async write(texts: Texts): Promise<void> {
+    const file = readConfigFile(this.local.directory);
+    const text = file.withValues(withTexts(file.values, texts));
+    if (text !== file.text) await writeFileAtomically(this.local.directory.configFile, text);
+  }
+}
+
+function withTexts(values: Values, texts: Texts): Values {
+  const changed = new Map(values);
+  for (const [path, text] of Object.entries(texts)) {
+    const key = keys.get(path);
+    if (key === undefined) throw new UserError(`this server's version has no key ${path}; run nestor upgrade first`);
+    if (text === null) changed.delete(path);
+    else changed.set(path, { key, text, source: 'the new settings' });
+  }
+  return changed;
+}
+
+/**
+ * Copies are named after their content, so an undo finds the earlier file unchanged.
+ * @returns the texts with the paths of the copies
+ */
+async function copyFiles({ texts, files }: SettingsChange, folder: string): Promise<Texts> {
+  const copies: Record<string, string> = {};
+  for (const [path, content] of Object.entries(files).filter(([key]) => keys.has(key))) {
+    copies[path] = join(folder, `${path}-${digest(content)}`);
+    await makePrivateDirectory(folder);
+    await writeFileAtomically(copies[path], Buffer.from(content, 'base64').toString());
+  }
+  return { ...texts, ...copies };
+}

@@ -1,0 +1,62 @@
+import { version } from '#cluster';
+import { errorMessage, systemClock, terminalText, UserError } from '#machinery';
+import { type BackupGaps } from '#servers-api';
+import { type Dialog, withInterruption } from '#terminal';
+import { type LocalServer, readLocalServer } from '../../machine/local-server';
+import { withClusterLock } from '../../machine/store-lock';
+import { restartedServers } from './restarted-servers';
+import { ClusterBackups } from '../../backups/cluster-backups';
+import { rollingUpgrade, type UpgradedCluster } from './rolling-upgrade';
+import { findWorkers, type UpgradedWorker } from './upgraded-workers';
+
+interface UpgradeOptions {
+  readonly dataDir: string;
+  readonly backup: boolean;
+  /** In milliseconds. */
+  readonly timeout: number;
+}
+
+/** `nestor upgrade`: takes a backup, and restarts one machine at a time with the version that is installed on it. */
+export async function upgradeCluster(dialog: Dialog, { dataDir, backup, timeout }: UpgradeOptions): Promise<void> {
+  const server = await readLocalServer(dataDir);
+  await withInterruption((interrupted) =>
+    withClusterLock(server, 'upgrade', async (_, lost) => {
+      const { workers, skipped } = await findWorkers(server);
+      const cluster = upgradedCluster(dialog, server, workers, backup);
+      const signal = AbortSignal.any([interrupted, lost]);
+      await rollingUpgrade(cluster, { version, timeoutMs: timeout, clock: systemClock, signal, say: dialog.say });
+      dialog.say(`All servers run ${version}.`);
+      if (skipped.length > 0)
+        dialog.say(`These workers were not upgraded:\n  ${skipped.map(terminalText).join('\n  ')}`);
+    }),
+  );
+}
+
+function upgradedCluster(
+  dialog: Dialog,
+  local: LocalServer,
+  workers: ReadonlyMap<string, UpgradedWorker>,
+  wantsBackup: boolean,
+): UpgradedCluster {
+  const servers = restartedServers(local);
+  return {
+    ...servers,
+    workers: [...workers.keys()],
+    installedVersion: async (name) =>
+      workers.has(name) ? version : servers.ask(name, 'upgrade/installed', {}, 60_000),
+    health: (name) => workers.get(name)?.health() ?? servers.health(name),
+    restart: (name) => workers.get(name)?.restart() ?? servers.restart(name),
+    backUp: async () => {
+      if (!wantsBackup) return;
+      const failed = (error: unknown): BackupGaps => ({ missingVolumes: [], problems: [errorMessage(error)] });
+      const { problems, namespaceProblems = [] } = await new ClusterBackups(dialog, local.directory.root)
+        .create()
+        .catch(failed);
+      for (const problem of namespaceProblems) dialog.warn(`Note: ${problem}.`);
+      if (problems.length === 0) return;
+      throw new UserError(
+        `the backup failed, so no server was restarted:\n  ${problems.join('\n  ')}\nCorrect that, or upgrade with --no-backup.`,
+      );
+    },
+  };
+}

@@ -1,7 +1,0 @@
-import { Module } from '@nestjs/common';
-import { ProcessesModule } from '../processes/processes.module';
-import { KeysController } from './keys.controller';
-import { KeysService } from './keys.service';
-
-@Module({ imports: [ProcessesModule], controllers: [KeysController], providers: [KeysService], exports: [KeysService] })
-export class KeysModule {}

@@ -1,0 +1,106 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
+import { type ServerDirectory } from '#cluster';
+import { exists, findProgram, readOptional, runProgram, tryProgram, writeFileAtomically } from '#host';
+import { createRunCommand, StampedTables } from '#host-network';
+import { errorMessage, scaleTimeout } from '#machinery';
+import { canonicalIp, firewallTable, renderFirewall } from '#network';
+import { type Logger } from '#telemetry';
+import { Lifetime } from '../lifetime';
+import { LocalServer, LOGGER, type StatusSection } from '../local-server';
+import { listMachines, planFirewall } from './rules';
+
+const CHECK_MS = scaleTimeout(10_000);
+
+/** The nodes' addresses, for a start without the API. The file also marks the table as the supervisor's. */
+const nodesFile = ({ server }: ServerDirectory): string => join(server, 'firewall-nodes');
+
+/** Keeps the firewall loaded and up to date if the setting `firewall` is on. The rules stay when the supervisor stops. */
+@Injectable()
+export class FirewallService implements OnModuleInit {
+  private readonly tables = new StampedTables(createRunCommand());
+  private script = '';
+  private error: string | undefined;
+  private summary = 'firewall: on';
+
+  constructor(
+    private readonly local: LocalServer,
+    private readonly lifetime: Lifetime,
+    @Inject(LOGGER) private readonly logger: Logger,
+  ) {}
+
+  /** Runs before the server opens any port. */
+  async onModuleInit(): Promise<void> {
+    if (!this.local.config.options.firewall) return removeFirewall(this.local.directory);
+    await this.load();
+    this.lifetime.track(this.follow());
+  }
+
+  async status(): Promise<StatusSection> {
+    const { firewall } = this.local.config.options;
+    if (firewall !== true) {
+      const isGone = firewall === undefined && findProgram('nft') !== undefined && (await this.hasLostManualRules());
+      const nextStep = 'run nestor server config set firewall=true, or firewall=false to do without';
+      return { lines: [], problems: isGone ? ['the firewall that was loaded by hand is gone'] : [], nextStep };
+    }
+    // One check can fall into an update, which changes the stamp.
+    const isLoaded = (await this.tables.isCurrent(firewallTable)) || (await this.tables.isCurrent(firewallTable));
+    const problem = this.error ?? (isLoaded ? undefined : 'the firewall is gone');
+    const nextStep = `wait ${CHECK_MS / 1000} s for the next attempt to load it, then run journalctl -u nestor-server there`;
+    return problem === undefined
+      ? { lines: [this.summary], problems: [] }
+      : { lines: [], problems: [problem], nextStep };
+  }
+
+  /** Rules of `nestor server firewall` are expected once a status has seen them. */
+  private async hasLostManualRules(): Promise<boolean> {
+    const marker = join(this.local.directory.server, 'had-firewall');
+    const probe = await tryProgram('nft', ['-c', '-f', '-'], { input: `delete table ${firewallTable}\n` });
+    if (await exists(marker)) return probe.code !== 0;
+    if (probe.code === 0) await writeFileAtomically(marker, '');
+    return false;
+  }
+
+  private async follow(): Promise<void> {
+    const { signal } = this.lifetime;
+    await this.lifetime.pause(CHECK_MS);
+    while (!signal.aborted) {
+      const nodes = await listMachines(this.local.directory.root, signal).catch((error: unknown) => {
+        this.logger.debug({ err: error }, 'the firewall keeps its list of nodes');
+        return undefined;
+      });
+      await this.load(nodes);
+      await this.lifetime.pause(CHECK_MS);
+    }
+  }
+
+  /** Never rejects: the status has the error. */
+  private async load(nodes?: readonly string[]): Promise<void> {
+    try {
+      const saved = await readOptional(nodesFile(this.local.directory));
+      const machines = nodes ?? saved?.split(',').flatMap((ip) => canonicalIp(ip) ?? []) ?? [];
+      const { NODE_PORT_RANGE: nodePorts = '30000-32767' } = this.local.config.environmentOf('gateway');
+      const script = renderFirewall({ ...(await planFirewall(this.local, machines)), opensPodsExcept: nodePorts });
+      const isGone = this.script !== '' && !(await this.tables.isCurrent(firewallTable));
+      if (isGone || script !== this.script) await this.tables.apply(`${script}\n`);
+      if (isGone) {
+        this.summary = `firewall: on; it was gone, and was loaded again at ${new Date().toISOString()}`;
+        this.logger.warn('another program has removed or replaced the firewall; it is loaded again');
+      }
+      this.script = script;
+      if (saved !== machines.join()) await writeFileAtomically(nodesFile(this.local.directory), machines.join());
+      this.error = undefined;
+    } catch (error) {
+      this.error = `the firewall cannot be updated: ${errorMessage(error)}`;
+      this.logger.error(this.error);
+    }
+  }
+}
+
+/** Leaves rules that were loaded by hand. */
+export async function removeFirewall(directory: ServerDirectory): Promise<void> {
+  if (!(await exists(nodesFile(directory)))) return;
+  await runProgram('nft', [`add table ${firewallTable}; delete table ${firewallTable}`]);
+  await rm(nodesFile(directory));
+}

@@ -1,0 +1,224 @@
+import { type AcmeCertificate, acmeCertificates } from '#acme';
+import { resources } from '#api';
+import { type ObjectClient } from '#client';
+import {
+  asAdministrator,
+  operateEach,
+  readKnownServers,
+  readServerIdentity,
+  type ServerAddress,
+  type ServerDirectory,
+  serverPorts,
+  storeAddressOf,
+} from '#cluster';
+import {
+  errorMessage,
+  findCondition,
+  scaleTimeout,
+  Semaphore,
+  systemClock,
+  unlessAborted,
+  type DeepReadonly,
+  ignoring,
+} from '#machinery';
+import { tryConnect } from '#host-network';
+import { wireGuard } from '#network';
+import { type MemberStatus } from '#store';
+import { lineageOf, type ReplicatedVolume, type VolumePool } from '#volumes/replicated';
+import { type ClusterVolume, listClusterVolumes } from '../../volumes/objects/cluster-volumes';
+import {
+  listMalformedObjects,
+  listPools,
+  listReplicatedVolumes,
+  type MalformedObject,
+} from '../../volumes/objects/list-objects';
+import { askServer } from '../../machine/supervisor-client';
+import { ServerMembers } from '../../cluster/membership/members';
+import { restoredServerAnnotation } from '../../cluster/membership/protocol';
+import { type ServerStatus } from '../../machine/processes/server-status';
+import { readClaimFacts } from '../../volumes/unclaimed/read-claim-facts';
+import { type ClaimFacts } from '../../volumes/unclaimed/unclaimed-data';
+import { type WorkerStatus } from '../../cluster/worker/worker-service';
+
+/** Why something could not be read. */
+interface Failure {
+  readonly error: string;
+}
+
+export type ServerReport = ServerStatus | (ServerAddress & Failure);
+
+export interface NodeReport extends ServerAddress {
+  readonly ready: boolean;
+  readonly isCordoned?: boolean;
+  readonly message: string;
+  /** The pressure conditions that are true, such as `DiskPressure`. */
+  readonly pressure: readonly string[];
+  /** Why the node's WireGuard tunnels do not all work. */
+  readonly tunnelProblem?: string;
+  readonly hostProblem?: string;
+  /** The worker is ready, but connections to its agent get no response. */
+  readonly isUnreachable?: boolean;
+  /** Nestor's version on a worker. Absent for servers, and for workers that do not report it. */
+  readonly version?: string;
+  /** A recovery has dropped this server, and it has not rejoined. */
+  readonly isFormerServer?: boolean;
+  /** The node was a server before a restore, and no machine has joined under its name. */
+  readonly isAwaited?: boolean;
+}
+
+/** What the servers, the store and the API say about a cluster. */
+export interface Observations {
+  /** Sorted by name. */
+  readonly servers: readonly ServerReport[];
+  /** The store members that respond, by the name of their server. */
+  readonly members: ReadonlyMap<string, Pick<MemberStatus, 'leader' | 'size' | 'errors'>>;
+  /** The addresses of members that do not vote yet. */
+  readonly learners: readonly string[] | Failure;
+  readonly api: ApiObjects | Failure;
+  /** The ID of the latest `nestor server recover` in this server's files. Undefined if the cluster was never recovered. */
+  readonly lineage?: string;
+}
+
+export interface ApiObjects {
+  readonly nodes: readonly NodeReport[];
+  readonly unavailableApis: readonly { readonly name: string; readonly message: string }[];
+  readonly volumes: readonly ClusterVolume[];
+  readonly replicatedVolumes?: readonly ReplicatedVolume[];
+  readonly pools?: readonly DeepReadonly<VolumePool>[];
+  readonly claims?: ClaimFacts;
+  readonly malformed?: readonly MalformedObject[];
+  readonly certificates?: readonly DeepReadonly<AcmeCertificate>[];
+}
+
+const RESPONSE_MS = scaleTimeout(10_000);
+const WORKERS_MS = scaleTimeout(5_000);
+const PARALLEL_WORKERS = 32;
+const MAX_CLOCK_DIFFERENCE_MS = 5_000;
+
+/** Asks every server, store member and worker, and the API. It resolves within 15 s, whatever is down. */
+export async function observeCluster(directory: ServerDirectory): Promise<Observations> {
+  const self = readServerIdentity(directory);
+  const known = readKnownServers(directory, self);
+  const readMember = async (server: ServerAddress): Promise<[string, MemberStatus][]> => {
+    const status = await attempt(() => operateEach(storeAddressOf(directory, [server]), ([one]) => one!.status()));
+    return 'error' in status ? [] : [[server.name, status]];
+  };
+  const [servers, members, list, api] = await Promise.all([
+    Promise.all(known.map((server) => readServer(directory, server))),
+    Promise.all(known.map(readMember)),
+    attempt(() => new ServerMembers(directory, () => known).list()),
+    attempt(() => readApi(directory, known)),
+  ]);
+  return {
+    servers: servers.sort((a, b) => a.name.localeCompare(b.name)),
+    lineage: lineageOf(self.recoveries?.at(-1)),
+    members: new Map(members.flat()),
+    learners: 'error' in list ? list : list.filter(({ isLearner }) => isLearner).map(({ address }) => address),
+    api: 'error' in api ? api : { ...api, nodes: await addWorkerVersions(directory, api.nodes, known) },
+  };
+}
+
+/** Turns an error of `read`, or a wait of 10 s, into a `Failure`. */
+export function attempt<T>(read: () => Promise<T>): Promise<T | Failure> {
+  const signal = AbortSignal.timeout(RESPONSE_MS);
+  return unlessAborted(signal, read).catch((error: unknown) => ({
+    error: signal.aborted ? `timed out after ${RESPONSE_MS / 1000} s` : errorMessage(error),
+  }));
+}
+
+async function readServer(directory: ServerDirectory, server: ServerAddress): Promise<ServerReport> {
+  const start = systemClock.now();
+  try {
+    const options = { timeoutMs: RESPONSE_MS };
+    const status = await askServer<ServerStatus>(directory, server.address, 'supervisor/status', {}, options);
+    const differenceMs = Math.max(start - status.time, status.time - systemClock.now());
+    if (differenceMs <= MAX_CLOCK_DIFFERENCE_MS) return status;
+    const problem = `its clock differs from this machine's by ${Math.round(differenceMs / 1000)} s`;
+    const sections = { ...status.sections, clock: { lines: [], problems: [problem] } };
+    return { ...status, sections, problems: [...status.problems, problem] };
+  } catch (error) {
+    return { ...server, error: errorMessage(error) };
+  }
+}
+
+async function readApi(directory: ServerDirectory, servers: readonly ServerAddress[]): Promise<ApiObjects> {
+  const [{ nodeList, claims }, apiList, volumes, replicatedVolumes, pools, malformed, certificates] =
+    await asAdministrator({ dataDir: directory.root }, (client) =>
+      Promise.all([
+        readNodesAndClaims(client),
+        client.list(resources.apiServices),
+        listClusterVolumes({ directory }),
+        listReplicatedVolumes(client),
+        listPools(client),
+        listMalformedObjects(client),
+        ignoring(client.list(acmeCertificates), 'NotFound'),
+      ]),
+    );
+  const { recoveries = [] } = readServerIdentity(directory);
+  const nodes = nodeList.items.map(({ metadata, spec, status }): NodeReport => {
+    const ready = findCondition(status, 'Ready');
+    const host = findCondition(status, 'HostFailure');
+    const tunnels = findCondition(status, wireGuard.condition);
+    const name = metadata?.name ?? '';
+    const isAwaited =
+      metadata?.annotations?.[restoredServerAnnotation] !== undefined &&
+      !servers.some((server) => server.name === name);
+    const wasDropped = recoveries.some(
+      ({ time, dropped }) => (metadata?.creationTimestamp ?? '') < time && dropped.some((one) => one.name === name),
+    );
+    return {
+      name,
+      isAwaited,
+      isCordoned: spec?.unschedulable,
+      isFormerServer: wasDropped && !servers.some((server) => server.name === name),
+      address: status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '',
+      ready: ready?.status === 'True',
+      message: isAwaited ? 'it was a server before the restore' : (ready?.message ?? 'it has not reported its status'),
+      ...(host?.status === 'True' && { hostProblem: host.message }),
+      ...(tunnels?.status === 'False' && { tunnelProblem: tunnels.message }),
+      pressure: (status?.conditions ?? [])
+        .filter((condition) => condition.type.endsWith('Pressure') && condition.status === 'True')
+        .map(({ type }) => type),
+    };
+  });
+  const unavailableApis = apiList.items.flatMap(({ metadata, status }) => {
+    const available = findCondition(status, 'Available');
+    return available?.status === 'False' ? { name: metadata?.name ?? '', message: available.message ?? '' } : [];
+  });
+  return {
+    nodes,
+    unavailableApis,
+    volumes,
+    replicatedVolumes,
+    pools,
+    malformed,
+    claims,
+    certificates: certificates?.items,
+  };
+}
+
+async function readNodesAndClaims(client: ObjectClient) {
+  const nodeList = await client.list(resources.nodes);
+  return { nodeList, claims: await readClaimFacts(client, nodeList.items) };
+}
+
+function addWorkerVersions(
+  directory: ServerDirectory,
+  nodes: readonly NodeReport[],
+  servers: readonly ServerAddress[],
+): Promise<NodeReport[]> {
+  const slots = new Semaphore(PARALLEL_WORKERS);
+  const signal = AbortSignal.timeout(WORKERS_MS);
+  const addVersion = async (node: NodeReport): Promise<NodeReport> => {
+    if (!node.ready || signal.aborted || servers.some(({ name }) => name === node.name)) return node;
+    const agent = tryConnect(node.address, serverPorts.nodeAgent, WORKERS_MS);
+    const options = { worker: node.name, signal: AbortSignal.any([signal]) };
+    return (
+      askServer<WorkerStatus>(directory, node.address, 'upgrade/status', {}, options)
+        .then(({ version }) => ({ ...node, version: /^[\w.+-]{1,64}$/.exec(version)?.[0] }))
+        // Workers of older versions, and workers without `--backups`, do not serve this request.
+        .catch(async () => ({ ...node, isUnreachable: (await agent) === 'silent' }))
+    );
+  };
+  return Promise.all(nodes.map((node) => slots.run(() => addVersion(node))));
+}

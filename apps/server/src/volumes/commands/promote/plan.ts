@@ -1,0 +1,36 @@
+import { formatTime } from '#machinery';
+import { describeAge, freshestCopy, isPrimaryLost, replicated } from '#volumes/replicated';
+import { type Refusal, refuse } from '../../../machine/outcome';
+import { type GroupFacts, type MovePlan } from '../volume-move';
+
+export interface PromotePlan extends MovePlan {
+  readonly kind: 'promote';
+  /** The copy has every write before this time. */
+  readonly asOf: number;
+}
+
+/** Plans the failover of a volume and of the others that its pod uses. `to` is the value of `--to`. */
+export function planPromote(facts: GroupFacts, to?: string): PromotePlan | Refusal<'primary-works' | 'no-copy'> {
+  const { volume, group, isReady, now } = facts;
+  const { claim, primary } = volume.spec;
+  if (!group.some((one) => isPrimaryLost(one, isReady)))
+    return refuse(
+      'primary-works',
+      `${claim} is on ${primary}, which works; kubectl drain moves it without loss. If ${primary} has only just failed, try again in 15 s`,
+    );
+  const claims = group.map(({ spec }) => spec.claim).join(', ');
+  const copy = freshestCopy(group, (node) => isReady(node) && node === (to ?? node), now);
+  if (copy === undefined)
+    return refuse(
+      'no-copy',
+      `${to ? `${to} is not a` : 'there is no'} ready server with a copy of ${claims}; see nestor volume list`,
+    );
+  // A copy is reported as current for two intervals after the primary's last confirmation.
+  const asOf = now - (copy.ageMs || 3 * replicated.intervalMs);
+  const lines = [
+    `The copy of ${claims} on ${copy.node} is ${describeAge(copy.ageMs)}.`,
+    `Writes after ${formatTime(asOf)} may be missing. If the disk of ${primary} still has them, they are kept in a snapshot.`,
+    ...(copy.isDamaged ? [`Warning: some files of that copy cannot be read, so check the data afterwards.`] : []),
+  ];
+  return { kind: 'promote', move: { to: copy.node, isForced: true, asOf: formatTime(asOf) }, asOf, lines };
+}
