@@ -28,7 +28,7 @@ const launcherRules = Object.entries(launchers).map(([name, allowed]) => ({
 const specialLibraries = {
   terminal: 'apps/(nestor|local|server)',
   images: 'apps/(nestor|local|composition|node-agent)|libs/(compose|runtime|snapshot)',
-  pki: 'apps/[^/]+|libs/(client|cluster|dashboard-access|kinds|operator|process|serving)',
+  pki: 'apps/[^/]+|libs/(client|cluster|dashboard-access|kinds|operator|process|servers-api|serving)',
 };
 const specialLibraryRules = Object.entries(specialLibraries).map(([name, users]) => ({
   name: `${name}-is-not-for-general-helpers`,
@@ -124,8 +124,15 @@ module.exports = {
       to: {
         dependencyTypes: ['npm-dev'],
         dependencyTypesNot: ['type-only', 'npm'],
-        pathNot: '@types/|@fastify/static/|@grpc/grpc-js/|/dockerode/',
+        pathNot: '@types/|@fastify/static/|@grpc/grpc-js/|/dockerode/|/zod/',
       },
+    },
+    {
+      name: 'zod-only-through-schemas',
+      comment: 'The bundle has only the functions of zod that this file imports.',
+      severity: 'error',
+      from: { path: '^(apps|libs)/', pathNot: '[.]spec[.]ts$|^libs/servers-api/operations/src/schemas[.]ts$' },
+      to: { path: '/zod/', dependencyTypesNot: ['type-only'] },
     },
   ],
   options: {

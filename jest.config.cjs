@@ -51,7 +51,7 @@ const shared = {
   // Components load their `index.ts` by `import('./index.js')`, as TypeScript demands. Optional parts are loaded the same way.
   // The example of an operator imports the package that is built from libs/operator.
   moduleNameMapper: {
-    '^(\\./index|\\..*/(?:[\\w-]+\\.module|ca-session|cluster/list|edge-settings|nginx/[\\w-]+))\\.js$': '$1',
+    '^(\\./index|\\..*/(?:[\\w-]+\\.module|ca-session|cluster/list|edge-settings|nginx/[\\w-]+|schemas))\\.js$': '$1',
     '^@nestor/operator$': '<rootDir>/libs/operator/index.ts',
   },
   // Published as ESM only; jest's module loader needs CommonJS.

@@ -37,6 +37,10 @@ const omitted =
   /[\\/](docker-modem[\\/]lib[\\/]ssh|dockerode[\\/]lib[\\/](session|buildkit)|acme-client[\\/]src[\\/]crypto[\\/]forge)\.js$/;
 const omittedCode = "module.exports = () => { throw new Error('the bundle omits this module'); };";
 
+/** All of zod would take 3 MB of a supervisor's heap. The bundle replaces this entry point with the functions that `zodUser` imports. */
+const zodEntry = /[\\/]zod[\\/]mini[\\/]index\.cjs$/;
+const zodUser = 'libs/servers-api/operations/src/schemas.ts';
+
 /** Changes to the code of packages. */
 const patches = [
   // spdy-transport needs wbuf, which calls the deprecated constructor. Node warns of that outside of node_modules.
@@ -83,6 +87,16 @@ function resolvePackage({ path, resolveDir }) {
   }
 }
 
+/** @returns one CommonJS module with the used functions of zod */
+async function buildUsedZod() {
+  const [statement] = /^import \{[^}]*\} from 'zod\/mini';$/m.exec(readFileSync(join(root, zodUser), 'utf8')) ?? [];
+  if (statement === undefined) throw new Error(`${zodUser} no longer imports zod/mini: update scripts/bundle.mjs`);
+  const contents = statement.replace('import', 'export').replaceAll(/ as \w+/g, '');
+  const stdin = { contents, loader: 'ts', resolveDir: root };
+  const { outputFiles } = await build({ ...common, stdin, bundle: true, format: 'cjs', write: false });
+  return outputFiles[0].text;
+}
+
 /** @returns the modules that the entries need, by their paths in the project, with their imports */
 async function findModules(entries) {
   const { metafile } = await build({
@@ -95,6 +109,7 @@ async function findModules(entries) {
     plugins: [
       { name: 'packages', setup: ({ onResolve }) => onResolve({ filter: /^[^.#/]/ }, resolvePackage) },
       { name: 'omitted', setup: ({ onLoad }) => onLoad({ filter: omitted }, () => ({ contents: omittedCode })) },
+      { name: 'zod', setup: ({ onLoad }) => onLoad({ filter: zodEntry }, () => ({ contents: '' })) },
     ],
   });
   delete metafile.inputs['dist/all'];
@@ -104,6 +119,7 @@ async function findModules(entries) {
 /** @returns the code of a file as CommonJS */
 async function readModule(path, { format, imports }) {
   if (omitted.test(path)) return omittedCode;
+  if (zodEntry.test(path)) return buildUsedZod();
   const text = readFileSync(join(root, path), 'utf8').replace(/^#!.*/, '');
   const loader = path.endsWith('.json') ? 'json' : 'js';
   if (loader === 'js' && format !== 'esm' && imports.every(({ kind }) => kind !== 'dynamic-import')) return text;

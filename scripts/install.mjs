@@ -24,6 +24,8 @@ const BUILD_DEPENDENCIES = [
   '@fastify/static',
   // Only in the bundle, because their dependencies have install scripts, which pnpm refuses.
   ...['@grpc/grpc-js', 'dockerode'],
+  // Only in the bundle, which has just the functions that Nestor uses.
+  'zod',
   // For the generated sources.
   ...['@bufbuild', '@kubernetes/client-node', 'ts-proto'],
   // For the dashboard's page.

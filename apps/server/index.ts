@@ -19,7 +19,6 @@ export { resetWorker } from './src/cluster/lifecycle/worker/reset';
 export { readLocalServer } from './src/machine/local-server';
 export { addressForClients } from './src/machine/own-address';
 export { restoreFromBackup } from './src/backups/partial-restore/restore-from-backup';
-export { type ServerStatus } from './src/machine/processes/server-status';
 export { runAction } from './src/reports/remote/run-action';
 export { runServer } from './src/run-server';
 export { ClusterSettings } from './src/cluster/settings/cluster-settings';

@@ -26,7 +26,7 @@ export {
   type VolumeSpec,
 } from './src/objects';
 export { chooseYielding, disposableVolumes, findDependent } from './src/retention';
-export { isLaterSnapshot, parseSnapshot, snapshotName } from './src/snapshot-names';
+export { isLaterSnapshot, isSnapshotName, parseSnapshot, snapshotName } from './src/snapshot-names';
 export { findMalformation, schemaOf, wellFormed } from './src/schemas';
 export {
   snapshotApi,

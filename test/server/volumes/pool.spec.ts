@@ -8,6 +8,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { systemClock } from '#machinery';
+import { type OffersRequest, type SendRequest } from '#servers-api/operations';
 import {
   newPersistentVolume,
   newReplicatedVolume,
@@ -30,7 +31,7 @@ import {
   refillImage,
   removePool,
 } from '../../../apps/server/src/volumes/pool/pool-files';
-import { PrimaryController, type SendRequest } from '../../../apps/server/src/volumes/replication/primary.controller';
+import { PrimaryController } from '../../../apps/server/src/volumes/replication/primary.controller';
 import { StandbyService } from '../../../apps/server/src/volumes/replication/standby.service';
 import { VolumeEventCounter } from '../../../apps/server/src/volumes/replication/event-counter';
 import { eventually } from '../../tools/eventually';
@@ -339,9 +340,7 @@ describe('a pool on a disk of its own', () => {
         {} as never,
       );
       isRefused = () => false;
-      jest
-        .mocked(askServer)
-        .mockImplementation((...call) => primary.offers((call[3] as { pass: number }).pass, stopping.signal));
+      jest.mocked(askServer).mockImplementation((...call) => primary.offers(call[3] as OffersRequest, stopping.signal));
       jest.mocked(streamFromServer).mockImplementation(async (...call) => {
         const request = call[3] as SendRequest;
         if (isRefused(request)) throw new Error('btrfs send: Input/output error');

@@ -1,4 +1,5 @@
-import { type ClusterStatus, type ServerStatus } from '../../../server';
+import { type ServerStatus } from '#servers-api/operations';
+import { type ClusterStatus } from '../../../server';
 import { describeCluster } from './cluster-status';
 
 function server(name: string, ...lines: string[]): ServerStatus {

@@ -1,5 +1,6 @@
+import { type ServerStatus } from '#servers-api/operations';
 import { alignColumns } from '#terminal';
-import { type ClusterStatus, type ServerStatus } from '../../../server';
+import { type ClusterStatus } from '../../../server';
 import { describeSummaries } from '../volume/list';
 
 function describeNode(node: ClusterStatus['nodes'][number] | undefined): string {

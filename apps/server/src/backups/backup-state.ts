@@ -9,12 +9,12 @@ import {
   UserError,
 } from '#machinery';
 import { type BackupSummary } from '#servers-api';
+import { type ClusterVolume, type StatusSection } from '#servers-api/operations';
 import { type KeyValueStore } from '#store';
 import { type ClusterConfig } from '../../../composition';
-import { type LocalServer, type StatusSection } from '../machine/local-server';
+import { type LocalServer } from '../machine/local-server';
 import { storeKeyOf } from '../machine/store-lock';
 import { describeGaps } from './backup-catalog';
-import { type ClusterVolume } from '../volumes/objects/cluster-volumes';
 
 /** What all servers know about backups. Written under the lock of backups. */
 export interface BackupState {

@@ -1,22 +1,30 @@
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { Body, Controller, Inject } from '@nestjs/common';
+import { Controller, Inject } from '@nestjs/common';
 import { endOfArchive, packTree } from '#images/tar';
-import { isDns1123Subdomain, UserError } from '#machinery';
+import { UserError } from '#machinery';
 import { exists, removeDirectory } from '#host';
 import { type BackupSummary } from '#servers-api';
+import {
+  type ClusterVolume,
+  type HeldDataRequest,
+  type HeldVolume,
+  type NodeRequest,
+  operations,
+  type VolumesRequest,
+} from '#servers-api/operations';
 import { findLocalVolumes, type LocalVolume } from '#snapshot';
 import { type Logger } from '#telemetry';
 import { CallerSignal, Operation } from '../machine/api/operation';
 import { LocalServer, LOGGER, readLocalServer } from '../machine/local-server';
 import { listBackups } from './backup-catalog';
-import { type ClusterVolume, listClusterVolumes } from '../volumes/objects/cluster-volumes';
+import { listClusterVolumes } from '../volumes/objects/cluster-volumes';
 import { locationOptionsOf, withLocation } from './open-location';
-import { heldFolder, type HeldVolume } from './restored-volumes';
+import { heldFolder } from './restored-volumes';
 import { streamFromCommand } from './volume-command';
 
 /** Sends this server's volumes to the server that takes a backup, and hands restored volumes to their machines. */
-@Controller('backup')
+@Controller()
 export class BackupController {
   /** Of the last list. The dashboard asks for one every few seconds. */
   private warnings = new Set<string>();
@@ -26,7 +34,7 @@ export class BackupController {
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
-  @Operation('list')
+  @Operation(operations.backup.list)
   async list(@CallerSignal() signal: AbortSignal): Promise<BackupSummary[]> {
     const options = locationOptionsOf(await readLocalServer(this.local.directory.root));
     const warnings = new Set<string>();
@@ -38,34 +46,34 @@ export class BackupController {
     return backups;
   }
 
-  @Operation('volumes')
-  volumes(@Body() claims: unknown, @CallerSignal() signal: AbortSignal): Promise<Readable> {
+  @Operation(operations.backup.volumes)
+  volumes(claims: VolumesRequest, @CallerSignal() signal: AbortSignal): Promise<Readable> {
     return streamFromCommand(this.local.directory, ['server', 'backup', 'volumes'], claims, this.logger, signal);
   }
 
-  @Operation('bound', 'node')
-  async bound(@Body('node') node: string): Promise<ClusterVolume[]> {
+  @Operation(operations.backup.bound)
+  async bound({ node }: NodeRequest): Promise<ClusterVolume[]> {
     return (await listClusterVolumes(this.local)).filter((volume) => volume.node === node && !volume.isReplicated);
   }
 
-  @Operation('held', 'node')
-  async held(@Body('node') node: string): Promise<HeldVolume[]> {
+  @Operation(operations.backup.held)
+  async held({ node }: NodeRequest): Promise<HeldVolume[]> {
     const volumes = await this.heldFor(node);
     return Promise.all(
       volumes.map(async ({ name, path, directory }) => ({ name, path, hasData: await exists(directory) })),
     );
   }
 
-  @Operation('held-data', 'node')
-  async heldData(@Body('node') node: string, @Body('name') name: unknown): Promise<Readable> {
+  @Operation(operations.backup.heldData)
+  async heldData({ node, name }: HeldDataRequest): Promise<Readable> {
     const volume = (await this.heldFor(node)).find((one) => one.name === name);
-    if (volume === undefined) throw new UserError(`this server holds no volume ${String(name)} for ${node}`);
+    if (volume === undefined) throw new UserError(`this server holds no volume ${name} for ${node}`);
     return Readable.from(packArchive(volume));
   }
 
-  @Operation('release', 'node')
-  async release(@Body('node') node: string): Promise<void> {
-    if (isDns1123Subdomain(node).length === 0) await removeDirectory(join(heldFolder(this.local.directory), node));
+  @Operation(operations.backup.release)
+  async release({ node }: NodeRequest): Promise<void> {
+    await removeDirectory(join(heldFolder(this.local.directory), node));
   }
 
   private async heldFor(node: string): Promise<LocalVolume[]> {

@@ -4,15 +4,16 @@ import { PassThrough } from 'node:stream';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { runSubcommand } from '#cluster';
 import { errorMessage, systemClock, UserError, waitAtMost } from '#machinery';
+import { type ClusterVolume, type StatusSection } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { Lifetime } from '../machine/lifetime';
-import { LocalServer, LOGGER, readLocalServer, type StatusSection } from '../machine/local-server';
+import { LocalServer, LOGGER, readLocalServer } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
 import { ServerStore } from '../machine/server-store';
 import { lockHolder } from '../machine/store-lock';
 import { administratorTls, NoResponseError } from '../machine/supervisor-client';
 import { describeState, describeUnsavedVolumes, dueAt, readState, scheduleOf } from './backup-state';
-import { type ClusterVolume, listClusterVolumes } from '../volumes/objects/cluster-volumes';
+import { listClusterVolumes } from '../volumes/objects/cluster-volumes';
 import { awaitedMachines, expectVolumes, type Receiver, receiveVolumes } from './restored-volumes';
 
 const CHECK_MS = 10_000;

@@ -1,6 +1,7 @@
 import { resources } from '#api';
 import { type AdministratorOptions, readCredentials, withCluster } from '#cluster';
 import { errorMessage, systemClock } from '#machinery';
+import { type SourceVolume } from '#servers-api/operations';
 import { type BackupManifest, packNodeFolders, packVolumeRecord } from '#snapshot';
 import { HookBudget } from './hook-budget';
 import { execHook } from './hooks';
@@ -8,7 +9,7 @@ import { type WriteChunk } from './location';
 import { NamespaceMessages } from './namespace-messages';
 import { describeRelease, packReport, type ServerReport } from './read-backup';
 import { betweenHooks, groupVolumes, type HookRunner } from './volume-groups';
-import { type SourceVolume, type VolumeSource, writeAll } from './volume-source';
+import { type VolumeSource, writeAll } from './volume-source';
 
 /** A pod with the value `false` keeps running while its volumes are copied. */
 const pauseAnnotation = 'backup.nestor.dev/pause';

@@ -2,6 +2,7 @@ import { readKnownServers, serverPorts } from '#cluster';
 import { tryConnect } from '#host-network';
 import { errorMessage, scaleTimeout, UserError } from '#machinery';
 import { type BackupSummary } from '#servers-api';
+import { operations } from '#servers-api/operations';
 import { type LocalServer } from '../machine/local-server';
 import { askServer } from '../machine/supervisor-client';
 
@@ -17,7 +18,7 @@ export async function listOnServers(local: LocalServer): Promise<{ items: Backup
         // A listing may take long, but nobody should wait so long for a dead machine.
         if ((await tryConnect(address, serverPorts.supervisor, CONNECT_MS)) === 'silent')
           throw new UserError(`${address} does not respond`);
-        return await askServer<BackupSummary[]>(local.directory, address, 'backup/list', {}, { timeoutMs: 30_000 });
+        return await askServer(local.directory, address, operations.backup.list, {}, { timeoutMs: 30_000 });
       } catch (error) {
         warnings.push(`cannot list the backups of ${name}: ${errorMessage(error)}`);
         return [];

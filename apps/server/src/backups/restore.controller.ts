@@ -1,6 +1,7 @@
 import { join } from 'node:path';
-import { Body, Controller, Inject } from '@nestjs/common';
+import { Controller, Inject } from '@nestjs/common';
 import { ignoreMissing, roomIn } from '#host';
+import { type DiskReport, operations, type ReceiveRequest } from '#servers-api/operations';
 import { Operation } from '../machine/api/operation';
 import { type Receiver, receiveVolumes, transfers } from './restored-volumes';
 import { listVolumes } from './volume-source';
@@ -8,20 +9,13 @@ import { listVolumes } from './volume-source';
 /** Token of a function that returns this machine's `Receiver`, with its current certificate. */
 export const RECEIVER = Symbol('Receiver');
 
-export interface DiskReport {
-  /** The volumes whose directories exist. */
-  readonly volumes: readonly string[];
-  /** The bytes that restored volumes may take. */
-  readonly room: number;
-}
-
 /** Lets a server or a worker take volumes from the server that restores a part of a backup. */
-@Controller('restore')
+@Controller()
 export class RestoreController {
   constructor(@Inject(RECEIVER) private readonly receiver: () => Receiver) {}
 
   /** Waits for a transfer that an interrupted restore has begun. */
-  @Operation('volumes')
+  @Operation(operations.restore.volumes)
   async volumes(): Promise<DiskReport> {
     const { nodes, name: node } = this.receiver();
     const all = await transfers.run(() => listVolumes({ nodes }, node));
@@ -32,8 +26,8 @@ export class RestoreController {
   }
 
   /** Goes on if the caller is killed, so that the holder's copies do not stay behind. */
-  @Operation('receive')
-  receive(@Body('holder') holder: string): Promise<void> {
+  @Operation(operations.restore.receive)
+  receive({ holder }: ReceiveRequest): Promise<void> {
     return receiveVolumes(this.receiver(), holder);
   }
 }

@@ -4,15 +4,12 @@ import { type ServerDirectory } from '#cluster';
 import { exists, ignoreMissing, removeDirectory, runProgram, writeFileAtomically } from '#host';
 import { LayerWriter, readTar, SpecialFiles } from '#images/tar';
 import { Semaphore, UserError } from '#machinery';
+import { operations } from '#servers-api/operations';
 import { type LocalVolume, volumeRecord } from '#snapshot';
 import { type Logger } from '#telemetry';
 import { askWithTls, streamWithTls, type TlsOptions } from '../machine/supervisor-client';
-import { type ClusterVolume } from '../volumes/objects/cluster-volumes';
 
 // After a restore, the first server holds the volumes of the other machines. Each takes its own when it has joined under its old name.
-
-/** `hasData` is false for a volume that the backup lacks. */
-export type HeldVolume = Pick<LocalVolume, 'name' | 'path'> & { readonly hasData: boolean };
 
 /** A server or a worker that takes its volumes. */
 export interface Receiver {
@@ -41,7 +38,7 @@ export async function awaitedMachines(directory: ServerDirectory): Promise<strin
  */
 export async function expectVolumes(receiver: Receiver, server: string): Promise<void> {
   const { tls, name: node, signal } = receiver;
-  await writeRecords(receiver, await askWithTls<ClusterVolume[]>(tls, server, 'backup/bound', { node }, { signal }));
+  await writeRecords(receiver, await askWithTls(tls, server, operations.backup.bound, { node }, { signal }));
 }
 
 async function writeRecords(
@@ -68,7 +65,7 @@ export function receiveVolumes(receiver: Receiver, holder: string): Promise<void
 
 async function receive(receiver: Receiver, holder: string): Promise<void> {
   const { tls, name: node, nodes, received, signal, logger } = receiver;
-  const volumes = await askWithTls<HeldVolume[]>(tls, holder, 'backup/held', { node }, { signal });
+  const volumes = await askWithTls(tls, holder, operations.backup.held, { node }, { signal });
   if (volumes.length === 0) return;
   await writeRecords(receiver, volumes);
   const folder = join(nodes, node, 'local-volumes');
@@ -93,7 +90,7 @@ async function receive(receiver: Receiver, holder: string): Promise<void> {
     const writer = new LayerWriter(join(staging, 'data'), new SpecialFiles(join(staging, 'scratch')), 'create', 'tree');
     try {
       const options = { signal, timeoutMs: 600_000 };
-      const source = await streamWithTls(tls, holder, 'backup/held-data', { node, name }, options);
+      const source = await streamWithTls(tls, holder, operations.backup.heldData, { node, name }, options);
       for await (const entry of readTar(source)) await writer.add(entry);
       const problem = await writer.finish([]);
       if (problem !== undefined) logger.warn(`extended attributes of the volume ${name} are not restored: ${problem}`);
@@ -106,6 +103,6 @@ async function receive(receiver: Receiver, holder: string): Promise<void> {
     }
   }
   await runProgram('sync', ['-f', folder]);
-  await askWithTls(tls, holder, 'backup/release', { node }, { signal, timeoutMs: 600_000 });
+  await askWithTls(tls, holder, operations.backup.release, { node }, { signal, timeoutMs: 600_000 });
   await removeDirectory(received);
 }

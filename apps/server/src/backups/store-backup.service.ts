@@ -2,9 +2,10 @@ import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common'
 import { errorMessage, systemClock } from '#machinery';
 import { runSubcommand } from '#cluster';
 import { type BackupSummary } from '#servers-api';
+import { type StatusSection } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { Lifetime } from '../machine/lifetime';
-import { LocalServer, LOGGER, type StatusSection } from '../machine/local-server';
+import { LocalServer, LOGGER } from '../machine/local-server';
 import { listBackups } from './backup-catalog';
 import { type BackupState, dueAt, scheduleOf } from './backup-state';
 import { storeBackups } from './take-backup';

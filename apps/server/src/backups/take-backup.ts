@@ -12,6 +12,7 @@ import {
 import { packDirectory, packFile } from '#images/tar';
 import { errorMessage, systemClock, UserError } from '#machinery';
 import { type BackupSummary } from '#servers-api';
+import { type ClusterVolume, operations } from '#servers-api/operations';
 import {
   ArchiveError,
   ArchiveWriter,
@@ -28,12 +29,11 @@ import { readSavedConfig } from '../../../composition';
 import { type LocalServer } from '../machine/local-server';
 import { withClusterLock } from '../machine/store-lock';
 import { askServer, streamFromServer } from '../machine/supervisor-client';
-import { type ServerStatus } from '../machine/processes/server-status';
 import { readClaimFacts } from '../volumes/unclaimed/read-claim-facts';
 import { findUnclaimedData } from '../volumes/unclaimed/unclaimed-data';
 import { backupProblems, applyRetention, backupName, describeGaps, isBackupOf, writeSummary } from './backup-catalog';
 import { type BackupState, readState, writeState } from './backup-state';
-import { type ClusterVolume, listClusterVolumes, listWorkers } from '../volumes/objects/cluster-volumes';
+import { listClusterVolumes, listWorkers } from '../volumes/objects/cluster-volumes';
 import { DirectoryLocation } from './directory-location';
 import { encrypt } from './encryption';
 import { type BackupLocation, type WriteChunk } from './location';
@@ -252,7 +252,7 @@ async function findDataVersion(
   signal: AbortSignal,
 ): Promise<string> {
   const askVersion = ({ address }: ServerAddress): Promise<string> =>
-    askServer<ServerStatus>(directory, address, 'supervisor/status', {}, { signal }).then(
+    askServer(directory, address, operations.supervisor.status, {}, { signal }).then(
       (status) => status.version,
       () => version,
     );
@@ -284,8 +284,8 @@ async function openServer(
   claims: readonly ClusterVolume[],
   signal: AbortSignal,
 ): Promise<Readable> {
-  await askServer(directory, address, 'supervisor/status', {}, { signal });
-  const entries = await streamFromServer(directory, address, 'backup/volumes', claims, {
+  await askServer(directory, address, operations.supervisor.status, {}, { signal });
+  const entries = await streamFromServer(directory, address, operations.backup.volumes, claims, {
     signal,
     timeoutMs: SILENCE_MS,
   });

@@ -3,20 +3,13 @@ import { join } from 'node:path';
 import { type DataDirectory } from '#cluster';
 import { errorMessage } from '#machinery';
 import { exists, measureDirectory } from '#host';
+import { type CopyRequest, type SourceVolume } from '#servers-api/operations';
 import { findLocalVolumes, type LocalVolume, type Manifest, packVolumeData, whileWritersPause } from '#snapshot';
 import { BackupSnapshots } from '../volumes/pool/backup-snapshots';
 import { type WriteChunk } from './location';
 
 /** The node agent evicts pods when less than a tenth of the disk is free. */
 const MIN_FREE_SHARE = 0.15;
-
-export type SourceVolume = LocalVolume & { readonly exists: boolean };
-
-/** Volumes that are copied at the same moment. */
-export interface CopyRequest {
-  readonly volumes: readonly string[];
-  readonly mayPause: boolean;
-}
 
 export interface CopyReport {
   /** By the name of a volume: why its copy lacks files, or may be inconsistent. */

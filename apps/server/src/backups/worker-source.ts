@@ -1,11 +1,12 @@
 import { type ServerAddress, type ServerDirectory } from '#cluster';
 import { packFile, readTar } from '#images/tar';
 import { errorMessage, isDns1123Subdomain, readAtMost, UserError } from '#machinery';
+import { operations } from '#servers-api/operations';
 import { treeOf } from '#snapshot';
 import { askServer, streamFromServer } from '../machine/supervisor-client';
 import { type WriteChunk } from './location';
 import { reportPath } from './read-backup';
-import { type SourceVolume, type VolumeSource } from './volume-source';
+import { type VolumeSource } from './volume-source';
 
 /** A machine sends nothing while hooks run, and while it makes its local copy of a volume. */
 export const SILENCE_MS = 2 * 3_600_000;
@@ -21,7 +22,7 @@ export async function workerSource(
   signal: AbortSignal,
 ): Promise<VolumeSource> {
   const options = { signal, worker: node };
-  const listed = await askServer<SourceVolume[]>(directory, address, 'backup/list', {}, options).catch(
+  const listed = await askServer(directory, address, operations.worker.listVolumes, {}, options).catch(
     (cause: unknown) => {
       throw new UserError(`${errorMessage(cause)}. Does nestor node join run there, with --backups?`, { cause });
     },
@@ -33,7 +34,7 @@ export async function workerSource(
       around(async () => {
         if (request.volumes.length === 0) return;
         const patient = { ...options, timeoutMs: SILENCE_MS };
-        const entries = await streamFromServer(directory, address, 'backup/copy', request, patient);
+        const entries = await streamFromServer(directory, address, operations.worker.copyVolumes, request, patient);
         entries.socket?.setKeepAlive(true, 10_000);
         const flaws = await forwardEntries(entries, node, request.volumes, write).catch((cause: unknown) => {
           throw new UserError(`cannot copy the volumes of ${node}: ${errorMessage(cause)}`, { cause });

@@ -18,20 +18,6 @@ import { ClusterConfig, ConfigFile, decodeText } from '../../../composition';
 
 export const LOGGER = Symbol('Logger');
 
-/** A module's part of `nestor status`. */
-export interface StatusSection {
-  /** For people. */
-  readonly lines: readonly string[];
-  /** Any problem makes `nestor status` fail. */
-  readonly problems: readonly string[];
-  /** What to do about the problems, if the usual advice for the section does not apply. */
-  readonly nextStep?: string;
-  /** Set by the section about membership: the files of this server's store member are damaged or missing. */
-  readonly isStoreDamaged?: boolean;
-  /** For `--output json`. */
-  readonly details?: unknown;
-}
-
 /** What the files of this machine's server say. A class, so that Nest can inject it. */
 export abstract class LocalServer {
   abstract readonly directory: ServerDirectory;

@@ -4,6 +4,7 @@ import { request, type RequestOptions } from 'node:https';
 import { checkServerIdentity } from 'node:tls';
 import { gatewayTls, readServerIdentity, type ServerDirectory, serverPorts } from '#cluster';
 import { errorMessage, readAtMost, scaleTimeout, UserError } from '#machinery';
+import { type Bytes, type Json, type OperationContract } from '#servers-api/operations';
 import { findAddressProblem } from './own-address';
 
 export const MAX_MESSAGE_BYTES = 8 << 20;
@@ -27,33 +28,33 @@ export type TlsOptions = Pick<RequestOptions, 'ca' | 'cert' | 'key' | 'rejectUna
 
 /**
  * Sends a request to the supervisor at `address`, which may be this server's, and resolves with the JSON response.
- * @param name `<controller>/<operation>`
  * @throws UserError with the handler's message, or NoResponseError
  */
-export async function askServer<T>(
+export async function askServer<Request, Response>(
   directory: ServerDirectory,
   address: string,
-  name: string,
-  body: unknown = {},
+  operation: OperationContract<Request, Json<Response>>,
+  body: NoInfer<Request>,
   options: AskOptions = {},
-): Promise<T> {
-  const response = await streamFromServer(directory, address, name, body, options).catch(async (cause: unknown) => {
+): Promise<Response> {
+  const tls = administratorTls(directory);
+  const response = await post(tls, address, operation, body, options).catch(async (cause: unknown) => {
     const self = existsSync(directory.serverFile) ? readServerIdentity(directory) : undefined;
     const problem = self?.address === address ? await findAddressProblem(self) : undefined;
     throw problem === undefined ? cause : new NoResponseError(problem, { cause });
   });
-  return readResponse<T>(response, address);
+  return readResponse<Response>(response, address);
 }
 
 /** As `askServer`, for a handler that responds with bytes. The stream fails if the handler's does. */
-export function streamFromServer(
+export function streamFromServer<Request>(
   directory: ServerDirectory,
   address: string,
-  name: string,
-  body: unknown = {},
+  operation: OperationContract<Request, Bytes>,
+  body: NoInfer<Request>,
   options: AskOptions = {},
 ): Promise<IncomingMessage> {
-  return streamWithTls(administratorTls(directory), address, name, body, options);
+  return post(administratorTls(directory), address, operation, body, options);
 }
 
 export function administratorTls(directory: ServerDirectory): TlsOptions {
@@ -62,26 +63,37 @@ export function administratorTls(directory: ServerDirectory): TlsOptions {
 }
 
 /** As `askServer`, with other credentials. */
-export async function askWithTls<T>(
+export async function askWithTls<Request, Response>(
   tls: TlsOptions,
   address: string,
-  name: string,
-  body: unknown,
+  operation: OperationContract<Request, Json<Response>>,
+  body: NoInfer<Request>,
   options: AskOptions = {},
-): Promise<T> {
-  return readResponse<T>(await streamWithTls(tls, address, name, body, options), address);
+): Promise<Response> {
+  return readResponse<Response>(await post(tls, address, operation, body, options), address);
 }
 
-export async function streamWithTls(
+/** As `streamFromServer`, with other credentials. */
+export function streamWithTls<Request>(
+  tls: TlsOptions,
+  address: string,
+  operation: OperationContract<Request, Bytes>,
+  body: NoInfer<Request>,
+  options: AskOptions,
+): Promise<IncomingMessage> {
+  return post(tls, address, operation, body, options);
+}
+
+async function post(
   tls: TlsOptions,
   host: string,
-  name: string,
+  { path }: OperationContract,
   body: unknown,
   { timeoutMs = TIMEOUT_MS, signal, worker }: AskOptions,
 ): Promise<IncomingMessage> {
   const timeout = scaleTimeout(timeoutMs);
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const target = { host, port: serverPorts.supervisor, path: `/${name}`, method: 'POST', agent: false };
+    const target = { host, port: serverPorts.supervisor, path: `/${path}`, method: 'POST', agent: false };
     const sent = request({ ...target, ...tls, checkServerIdentity: checkPeer(worker), timeout, signal });
     sent.once('timeout', () => sent.destroy(new Error(`timed out after ${timeout / 1000} s`)));
     sent.once('response', resolve).on('error', (error) => reject(noResponse(host, error)));

@@ -9,9 +9,15 @@ export function snapshotName(generation: number, time: number): string {
 /** Earlier than every snapshot. */
 export const NO_SNAPSHOT = snapshotName(0, 0);
 
+const NAME_FORMAT = /^g(\d+)-(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)$/;
+
+export function isSnapshotName(text: string): boolean {
+  return NAME_FORMAT.test(text);
+}
+
 /** @throws if it is not a result of `snapshotName` */
 export function parseSnapshot(name: string): { readonly generation: number; readonly time: number } {
-  const match = /^g(\d+)-(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)$/.exec(name);
+  const match = NAME_FORMAT.exec(name);
   if (match === null) throw new Error(`${JSON.stringify(name)} is not the name of a snapshot`);
   const [, generation, year, month, dayAndHour, minute, second] = match;
   return { generation: Number(generation), time: Date.parse(`${year}-${month}-${dayAndHour}:${minute}:${second}`) };

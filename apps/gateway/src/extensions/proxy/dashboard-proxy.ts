@@ -1,6 +1,7 @@
 import { type Duplex } from 'node:stream';
 import { Inject, Injectable } from '@nestjs/common';
 import { badRequest, genericServerResponse } from '#machinery';
+import { dashboardTunnelPath, operations } from '#servers-api/operations';
 import { dashboardPath } from '../../auth/authz/team-authorizer';
 import { type GatewayConfig } from '../../config';
 import { type ApiRequest } from '../../core/request/api-request';
@@ -21,13 +22,13 @@ export class DashboardProxy {
   readonly route: PathRoute = async (request) => {
     if (request.path !== dashboardPath) return undefined;
     if (request.method !== 'POST') throw genericServerResponse(405);
-    return forward(passageTo('/dashboard/start', request), await findSupervisor(this.config, null));
+    return forward(passageTo(`/${operations.dashboard.start.path}`, request), await findSupervisor(this.config, null));
   };
 
   /** Resolves when the connection ends. */
   async upgrade(request: ApiRequest, client: Duplex, head: Buffer): Promise<void> {
     const supervisor = await findSupervisor(this.config, request.query.get('server'));
-    await forwardUpgrade(passageTo('/dashboard/tunnel', request), supervisor, client, head);
+    await forwardUpgrade(passageTo(dashboardTunnelPath, request), supervisor, client, head);
   }
 }
 

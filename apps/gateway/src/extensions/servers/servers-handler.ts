@@ -3,6 +3,7 @@ import { buffer, json } from 'node:stream/consumers';
 import { Inject, Injectable } from '@nestjs/common';
 import { badRequest, genericServerResponse, serviceUnavailable, tooManyRequests } from '#machinery';
 import { type Action, type Caller, parseAction, serversApi } from '#servers-api';
+import { type OperationContract, operations } from '#servers-api/operations';
 import { attributesOf, type Authorizer, AUTHORIZER } from '../../auth/authz/attributes';
 import { type GatewayConfig } from '../../config';
 import { type ApiRequest } from '../../core/request/api-request';
@@ -31,9 +32,8 @@ export class ServersHandler {
   async handle(request: ApiRequest, info: RequestInfo): Promise<ApiResult> {
     const { user, query } = request;
     const { verb, version, resource, namespace, parts } = info;
-    const served = namespace === '' ? ['servers', 'backups', 'volumes'] : ['backups', 'volumes'];
-    if (version !== serversApi.version || !served.includes(resource) || parts.length > 3)
-      throw genericServerResponse(404);
+    const list = findListOperation(resource, namespace);
+    if (version !== serversApi.version || list === undefined || parts.length > 3) throw genericServerResponse(404);
     if (verb !== 'list' && verb !== 'create') throw genericServerResponse(405);
     // Above all, `?dryRun=All` must not be ignored.
     const parameter = [...query.keys()].find((key) => key !== 'timeout');
@@ -44,7 +44,7 @@ export class ServersHandler {
     this.pending.add(caller);
     try {
       if (verb === 'create') return await this.act(request, info, caller);
-      const body = await buffer(await this.ask(resource, caller, request));
+      const body = await buffer(await this.ask(list, caller, request));
       return { type: 'raw', status: 200, headers: { 'content-type': 'application/json' }, body };
     } finally {
       this.pending.delete(caller);
@@ -63,7 +63,7 @@ export class ServersHandler {
     const type = subresource === '' ? resource : `${resource}/${subresource}`;
     const action = parseAction(type, namespace, name, await readOptions(request));
     if (!action.options.dryRun) await this.record(request, info, action);
-    const body = await this.ask('act', { ...caller, ...action }, request);
+    const body = await this.ask(operations.remote.act, { ...caller, ...action }, request);
     return { type: 'stream', status: 200, headers: { 'content-type': 'application/x-ndjson' }, body, endsOnStop: true };
   }
 
@@ -83,15 +83,26 @@ export class ServersHandler {
     return this.changes.recordRequest(`/registry/${serversApi.group}/${resource}/`, object, author);
   }
 
-  private async ask(operation: string, message: Caller, { signal }: ApiRequest): Promise<Readable> {
+  private async ask<Request>(
+    operation: OperationContract<Request>,
+    message: NoInfer<Request>,
+    { signal }: ApiRequest,
+  ): Promise<Readable> {
     const headers = { 'transfer-encoding': 'chunked' };
     const wire = { headers, query: '', remoteAddress: undefined, body: Readable.from([JSON.stringify(message)]) };
-    const passage = { method: 'POST', path: `/remote/${operation}`, place: { prefix: '', hosts: [] }, wire, signal };
+    const passage = { method: 'POST', path: `/${operation.path}`, place: { prefix: '', hosts: [] }, wire, signal };
     const { status, body } = await forward(passage, await findSupervisor(this.config, null));
     if (status === 200) return body;
     const refusal = ((await json(body)) as { message: string }).message;
-    throw status === 400 && operation === 'act' ? badRequest(refusal) : serviceUnavailable(refusal);
+    const isAction = operation.path === operations.remote.act.path;
+    throw status === 400 && isAction ? badRequest(refusal) : serviceUnavailable(refusal);
   }
+}
+
+/** Undefined if the API has no such resource. Servers belong to no namespace. */
+function findListOperation(resource: string, namespace: string): OperationContract<Caller> | undefined {
+  if (resource === 'backups' || resource === 'volumes') return operations.remote[resource];
+  return resource === 'servers' && namespace === '' ? operations.remote.servers : undefined;
 }
 
 async function readOptions({ body }: ApiRequest): Promise<unknown> {

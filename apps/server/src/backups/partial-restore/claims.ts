@@ -15,6 +15,7 @@ import {
   UserError,
 } from '#machinery';
 import { type UnclaimedData } from '#servers-api';
+import { type ClusterVolume } from '#servers-api/operations';
 import { isVolumeOf, volumeAnnotations } from '#volumes';
 import {
   chooseYielding,
@@ -27,7 +28,7 @@ import {
   reservedBytes,
   storageBytes,
 } from '#volumes/replicated';
-import { checkPoolRoom, type ClusterVolume } from '../../volumes/objects/cluster-volumes';
+import { checkPoolRoom } from '../../volumes/objects/cluster-volumes';
 import { readClaimFacts } from '../../volumes/unclaimed/read-claim-facts';
 import { findUnclaimedData } from '../../volumes/unclaimed/unclaimed-data';
 import { readBoundVolume, readReservation } from '../../volumes/objects/bound-volumes';

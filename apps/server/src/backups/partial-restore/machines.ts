@@ -5,9 +5,9 @@ import { type ObjectClient } from '#client';
 import { readKnownServers, volumeFolders } from '#cluster';
 import { ignoreMissing, removeDirectory, writeFileAtomically } from '#host';
 import { errorMessage, getOrCreate, ignoring, UserError } from '#machinery';
+import { type DiskReport, operations } from '#servers-api/operations';
 import { volumeRecord } from '#snapshot';
 import { localPath } from '#volumes';
-import { type DiskReport } from '../restore.controller';
 import { heldFolder } from '../restored-volumes';
 import { SILENCE_MS } from '../worker-source';
 import { type LocalServer } from '../../machine/local-server';
@@ -43,10 +43,10 @@ export class RestoreMachines {
       if (folder === undefined || address === undefined)
         throw new UserError(`the machine ${name} is not in the cluster; --to-node chooses another`);
       const worker = readKnownServers(directory, self).some((server) => server.name === name) ? undefined : name;
-      const disk = await askServer<DiskReport>(
+      const disk = await askServer(
         directory,
         address,
-        'restore/volumes',
+        operations.restore.volumes,
         {},
         { worker, signal: this.signal, timeoutMs: 30_000 },
       ).catch((cause: unknown) => {
@@ -81,6 +81,6 @@ export class RestoreMachines {
     await discard();
     await rename(source, data);
     const options = { worker, signal: this.signal, timeoutMs: SILENCE_MS };
-    await askServer(directory, address, 'restore/receive', { holder: self.address }, options);
+    await askServer(directory, address, operations.restore.receive, { holder: self.address }, options);
   }
 }

@@ -7,9 +7,10 @@ import { type AdministratorOptions, asAdministrator, toUserError } from '#cluste
 import { type UploadedImage } from '#images/pins';
 import { errorMessage, formatBytes, groupBy, ignoring, UserError } from '#machinery';
 import { removeDirectory, roomIn } from '#host';
+import { type ClusterVolume } from '#servers-api/operations';
 import { stagingOf, unpack } from '#snapshot';
 import { alignColumns } from '#terminal';
-import { type ClusterVolume, listClusterVolumes } from '../../volumes/objects/cluster-volumes';
+import { listClusterVolumes } from '../../volumes/objects/cluster-volumes';
 import { restoreUploads } from '../uploaded-images';
 import { type LocalServer } from '../../machine/local-server';
 import { withClusterLock } from '../../machine/store-lock';

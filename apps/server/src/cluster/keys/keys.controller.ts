@@ -1,20 +1,20 @@
-import { Body, Controller } from '@nestjs/common';
+import { Controller } from '@nestjs/common';
 import { type CaRotation } from '#pki';
+import { operations, type RotationState } from '#servers-api/operations';
 import { Operation } from '../../machine/api/operation';
 import { KeysService } from './keys.service';
-import { type RotationState } from './rotation-state';
 
-@Controller('keys')
+@Controller()
 export class KeysController {
   constructor(private readonly keys: KeysService) {}
 
-  @Operation('rotation')
-  rotation(): Promise<RotationState | undefined> {
-    return this.keys.read();
+  @Operation(operations.keys.rotation)
+  async rotation(): Promise<RotationState | null> {
+    return (await this.keys.read()) ?? null;
   }
 
-  @Operation('advance')
-  advance(@Body() wanted: CaRotation): Promise<void> {
+  @Operation(operations.keys.advance)
+  advance(wanted: CaRotation): Promise<void> {
     return this.keys.advance(wanted);
   }
 }

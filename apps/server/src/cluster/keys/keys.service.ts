@@ -2,12 +2,13 @@ import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import { type ProcessName } from '#cluster';
 import { delay, errorMessage, Semaphore, systemClock, UserError } from '#machinery';
 import { type CaRotation, readRotation, writeRotation } from '#pki';
+import { type RotationState, type StatusSection } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { Lifetime } from '../../machine/lifetime';
-import { LocalServer, LOGGER, type StatusSection } from '../../machine/local-server';
+import { LocalServer, LOGGER } from '../../machine/local-server';
 import { ServerList } from '../../machine/server-list';
 import { ProcessGroup } from '../../machine/processes/process-group';
-import { objectionTo, type RotationState, stepOf } from './rotation-state';
+import { objectionTo, stepOf } from './rotation-state';
 import { ensureServerKeys } from './server-keys';
 
 /** Certificates are renewed ten weeks before they expire. */

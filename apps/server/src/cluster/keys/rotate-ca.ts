@@ -21,12 +21,11 @@ import {
   readRotation,
   type RotationPhase,
 } from '#pki';
+import { operations, type RotationState } from '#servers-api/operations';
 import { type Dialog } from '#terminal';
 import { askServer } from '../../machine/supervisor-client';
-import { type ServerStatus } from '../../machine/processes/server-status';
 import { caNames } from './deployment-pki';
 import { rotate, type RotatedCluster } from './rotation';
-import { type RotationState } from './rotation-state';
 
 const POLL_MS = 1_000;
 /** A server restarts up to five processes, and gives each two minutes. */
@@ -73,9 +72,11 @@ class RotatedServers implements RotatedCluster {
     // It has left the cluster.
     if (address === undefined) return;
     if (rotation.phase !== 'done') this.report(`${rotation.phase}: server ${server}`);
-    await askServer(this.directory, address, 'keys/advance', rotation, { timeoutMs: ADVANCE_MS }).catch((error) => {
-      throw new UserError(`the server ${server} has not followed: ${errorMessage(error)}`, { cause: error });
-    });
+    await askServer(this.directory, address, operations.keys.advance, rotation, { timeoutMs: ADVANCE_MS }).catch(
+      (error) => {
+        throw new UserError(`the server ${server} has not followed: ${errorMessage(error)}`, { cause: error });
+      },
+    );
   }
 
   moveNodes(rotation: CaRotation): Promise<void> {
@@ -117,10 +118,10 @@ class RotatedServers implements RotatedCluster {
 
   private async stateOf({ name, address }: ServerAddress): Promise<readonly [string, RotationState | null]> {
     try {
-      const { processes } = await askServer<ServerStatus>(this.directory, address, 'supervisor/status');
+      const { processes } = await askServer(this.directory, address, operations.supervisor.status, {});
       const down = processes.find(({ problem }) => problem !== undefined);
       if (down !== undefined) throw new UserError(`${down.name}: ${down.problem}`);
-      return [name, await askServer<RotationState | null>(this.directory, address, 'keys/rotation')];
+      return [name, await askServer(this.directory, address, operations.keys.rotation, {})];
     } catch (cause) {
       const advice = 'Start it, or remove it with nestor server remove';
       throw new UserError(`the server ${name} is not ready: ${errorMessage(cause)}. ${advice}`, { cause });

@@ -1,11 +1,5 @@
 import { type CaRotation, rotationPhases } from '#pki';
 
-/** A server's rotation, as it is stored and sent. */
-export interface RotationState extends CaRotation {
-  /** Whether all processes of the server use the keys of this phase. */
-  readonly isLoaded?: boolean;
-}
-
 /** Grows by one with each phase, also from one rotation to the next. 0 before the first. */
 export function stepOf(rotation: CaRotation | null | undefined): number {
   if (!rotation) return 0;

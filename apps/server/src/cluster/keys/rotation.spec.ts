@@ -1,6 +1,7 @@
 import { type CaRotation } from '#pki';
+import { type RotationState } from '#servers-api/operations';
 import { rotate, type RotatedCluster } from './rotation';
-import { objectionTo, type RotationState, stepOf } from './rotation-state';
+import { objectionTo, stepOf } from './rotation-state';
 
 /** Three servers and a worker. Fails if two machines are ever more than one phase apart. */
 class Cluster implements RotatedCluster {

@@ -1,5 +1,6 @@
 import { type CaRotation, rotationPhases, type RotationPhase } from '#pki';
-import { type RotationState, stepOf } from './rotation-state';
+import { type RotationState } from '#servers-api/operations';
+import { stepOf } from './rotation-state';
 
 /** The cluster, as a rotation needs it. A method rejects, and names the machine, if one does not do its part in time. */
 export interface RotatedCluster {

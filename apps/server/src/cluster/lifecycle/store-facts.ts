@@ -1,6 +1,6 @@
 import { type ServerAddress } from '#cluster';
+import { type Lineage } from '#servers-api/operations';
 import { type PoolRecords } from '#volumes/replicated';
-import { type Lineage } from '../membership/lineage';
 import { type Refusal, refuse } from '../../machine/outcome';
 
 /** The end of a member's Raft log. */

@@ -1,11 +1,11 @@
 import { createSocket } from 'node:dgram';
 import { readdir, readFile } from 'node:fs/promises';
-import { isIPv4 } from 'node:net';
 import { join, relative } from 'node:path';
 import { Inject, Injectable } from '@nestjs/common';
 import { resources } from '#api';
 import { asAdministrator, peerUrl } from '#cluster';
-import { delay, isDns1123Subdomain, isObject, scaleTimeout, Semaphore, systemClock, UserError } from '#machinery';
+import { delay, scaleTimeout, Semaphore, systemClock, UserError } from '#machinery';
+import { type Admission, type Applicant, type Invitation, operations, type ProbeResult } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { readSavedConfig } from '../../../../composition';
 import { Lifetime } from '../../machine/lifetime';
@@ -17,20 +17,14 @@ import { askServer } from '../../machine/supervisor-client';
 import { ProcessGroup } from '../../machine/processes/process-group';
 import { verifyCredential } from './join-token';
 import { type ServerMember, ServerMembers } from './members';
-import {
-  type Admission,
-  type Applicant,
-  type Invitation,
-  type ProbeResult,
-  restoredServerAnnotation,
-} from './protocol';
+import { restoredServerAnnotation } from './protocol';
 
 /** A learner whose supervisor is silent for this long has given up without saying so. */
 const ABANDONED_MS = scaleTimeout(60_000);
 const WATCH_MS = scaleTimeout(2_000);
 const DATAGRAMS = 3;
 
-/** The cluster's side of a join (`protocol.ts`). Every method checks the token. */
+/** The cluster's side of a join (`operations.membership`). Every method checks the token. */
 @Injectable()
 export class ServerAdmissions {
   private readonly changes = new Semaphore(1);
@@ -46,8 +40,8 @@ export class ServerAdmissions {
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
-  async check(body: unknown): Promise<Invitation> {
-    const applicant = await this.authenticate(body);
+  async check(applicant: Applicant): Promise<Invitation> {
+    await this.authenticate(applicant.token);
     const voters = await this.changes.run(() => this.checkApplicant(applicant));
     const { cluster, directory, self } = this.local;
     return {
@@ -58,8 +52,8 @@ export class ServerAdmissions {
     };
   }
 
-  async probe(body: unknown): Promise<ProbeResult> {
-    const { address } = await this.authenticate(body);
+  async probe({ token, address }: Applicant): Promise<ProbeResult> {
+    await this.authenticate(token);
     const { self, config } = this.local;
     const ports = [...clusterPorts(config.options.port).keys()];
     const [unreachable, closed] = await Promise.all([
@@ -71,8 +65,8 @@ export class ServerAdmissions {
   }
 
   /** Adds the applicant as a learner, which does not count for the quorum until its supervisor promotes it. */
-  async admit(body: unknown): Promise<Admission> {
-    const applicant = await this.authenticate(body);
+  async admit(applicant: Applicant): Promise<Admission> {
+    await this.authenticate(applicant.token);
     const { members } = this;
     return this.changes.run(async () => {
       const learner = (await members.list()).find(({ isLearner }) => isLearner);
@@ -95,24 +89,15 @@ export class ServerAdmissions {
   }
 
   /** Takes back a join that has failed before the applicant's store member could vote. */
-  async withdraw(body: unknown): Promise<void> {
-    const { address } = await this.authenticate(body);
+  async withdraw({ token, address }: Applicant): Promise<void> {
+    await this.authenticate(token);
     const learner = (await this.members.list()).find((one) => one.isLearner && one.address === address);
     if (learner !== undefined) await this.members.remove(learner);
   }
 
-  private async authenticate(body: unknown): Promise<Applicant> {
-    const { token, name, address } = isObject(body) ? body : ({} as Record<string, unknown>);
+  private async authenticate(token: string): Promise<void> {
     await Promise.allSettled([this.separating]);
     await this.store.use((store) => verifyCredential(store, token, systemClock.now()));
-    if (
-      typeof name !== 'string' ||
-      isDns1123Subdomain(name).length > 0 ||
-      typeof address !== 'string' ||
-      !isIPv4(address)
-    )
-      throw new UserError('the request needs the name and the IPv4 address of the machine');
-    return { token: String(token), name, address };
   }
 
   /** @returns the voting members */
@@ -148,7 +133,7 @@ export class ServerAdmissions {
       const learner = (await this.members.list()).find((member) => member.id === id && member.isLearner);
       if (learner === undefined) return;
       try {
-        await askServer(directory, learner.address, 'supervisor/status', {}, { signal });
+        await askServer(directory, learner.address, operations.supervisor.status, {}, { signal });
         seenAt = systemClock.monotonic();
       } catch (error) {
         if (systemClock.monotonic() - seenAt < ABANDONED_MS) continue;

@@ -1,13 +1,14 @@
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { type ServerAddress } from '#cluster';
 import { scaleTimeout } from '#machinery';
+import { type Lineage, type StatusSection } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { killComponents } from '../../machine/kill-components';
 import { Lifetime } from '../../machine/lifetime';
-import { LocalServer, LOGGER, type StatusSection } from '../../machine/local-server';
+import { LocalServer, LOGGER } from '../../machine/local-server';
 import { ServerList } from '../../machine/server-list';
 import { ProcessGroup } from '../../machine/processes/process-group';
-import { compareRecoveries, exchangeLineage, type Lineage, readOwnLineage, yieldToNewer } from './lineage';
+import { compareRecoveries, exchangeLineage, readOwnLineage, yieldToNewer } from './lineage';
 
 const HEALTHY_MS = 30_000;
 /** While a server is unreachable, it may have been recovered behind a partition that can end at any time. */

@@ -1,7 +1,7 @@
 import { version } from '#cluster';
 import { createCa, publicKeyPin } from '#pki';
+import { type Hello } from '#servers-api/operations';
 import { checkHello } from './join-client';
-import { type Hello } from './protocol';
 
 describe('the first response of a server', () => {
   let [pinned, other] = ['', ''];

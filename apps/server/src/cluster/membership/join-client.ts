@@ -3,10 +3,19 @@ import { once } from 'node:events';
 import { compareVersions, type ServerAddress, serverPorts, version } from '#cluster';
 import { delay, pollUntil, scaleTimeout, systemClock, UserError } from '#machinery';
 import { formatBootstrapToken, publicKeyPin } from '#pki';
+import {
+  type Admission,
+  type Applicant,
+  type Hello,
+  type Invitation,
+  type Json,
+  type OperationContract,
+  operations,
+  type ProbeResult,
+} from '#servers-api/operations';
 import { clusterPorts, unreachablePorts } from '../../machine/port-checks';
 import { askWithTls, NoResponseError } from '../../machine/supervisor-client';
 import { type JoinToken } from './join-token';
-import { type Admission, type Hello, type Invitation, type ProbeResult } from './protocol';
 
 /** Leases last some seconds, and certificates and tokens have absolute times. */
 const MAX_CLOCK_DIFFERENCE_MS = 5_000;
@@ -47,7 +56,7 @@ export function checkHello(hello: Hello, address: string, caHash: string, span: 
   return caPem;
 }
 
-/** The machine's side of a join (`protocol.ts`). It sends the token only to servers of the pinned CA. */
+/** The machine's side of a join (`operations.membership`). It sends the token only to servers of the pinned CA. */
 export class JoinClient {
   private constructor(
     private readonly token: JoinToken,
@@ -62,7 +71,13 @@ export class JoinClient {
       const start = systemClock.now();
       try {
         const options = { timeoutMs: Math.ceil(HELLO_MS / token.addresses.length), signal };
-        const hello = await askWithTls<Hello>({ rejectUnauthorized: false }, address, 'membership/hello', {}, options);
+        const hello = await askWithTls(
+          { rejectUnauthorized: false },
+          address,
+          operations.membership.hello,
+          {},
+          options,
+        );
         return new JoinClient(token, address, checkHello(hello, address, token.caHash, [start, systemClock.now()]));
       } catch (error) {
         if (!(error instanceof NoResponseError)) throw error;
@@ -87,7 +102,7 @@ export class JoinClient {
   }
 
   check(self: ServerAddress): Promise<Invitation> {
-    return this.ask('check', self);
+    return this.ask(operations.membership.check, self);
   }
 
   /**
@@ -139,14 +154,14 @@ export class JoinClient {
     const admission = await pollUntil(
       systemClock,
       { timeoutMs: QUEUE_MS, intervalMs: 1_000, signal },
-      async () => (await this.ask<Admission>('admit', self)) ?? undefined,
+      async () => (await this.ask(operations.membership.admit, self)) ?? undefined,
     );
     if (admission !== undefined) return admission;
     throw new UserError('another server has not completed its join; nestor status on a server shows it');
   }
 
   withdraw(self: ServerAddress): Promise<void> {
-    return this.ask('withdraw', self);
+    return this.ask(operations.membership.withdraw, self);
   }
 
   private async probe(
@@ -154,15 +169,19 @@ export class JoinClient {
     server: string,
     ports: readonly number[],
   ): Promise<Record<'incoming' | 'outgoing', PortFailures>> {
-    const { unreachable, open } = await this.ask<ProbeResult>('probe', self, server);
+    const { unreachable, open } = await this.ask(operations.membership.probe, self, server);
     // ECONNREFUSED is expected on a port where the server does not listen yet, such as the log API's.
     const failures = Object.entries(await unreachablePorts(server, ports));
     const unexpected = failures.filter(([port, reason]) => open.includes(Number(port)) || reason !== 'ECONNREFUSED');
     return { incoming: unreachable, outgoing: Object.fromEntries(unexpected) };
   }
 
-  private ask<T>(request: string, { name, address }: ServerAddress, server = this.inviter): Promise<T> {
+  private ask<Response>(
+    operation: OperationContract<Applicant, Json<Response>>,
+    { name, address }: ServerAddress,
+    server = this.inviter,
+  ): Promise<Response> {
     const body = { token: formatBootstrapToken(this.token.credential), name, address };
-    return askWithTls<T>({ ca: this.caPem }, server, `membership/${request}`, body, { timeoutMs: REQUEST_MS });
+    return askWithTls({ ca: this.caPem }, server, operation, body, { timeoutMs: REQUEST_MS });
   }
 }

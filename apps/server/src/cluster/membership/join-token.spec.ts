@@ -43,7 +43,7 @@ describe('the credential of a join token', () => {
 
   it('is refused with another secret, or none', async () => {
     const [id] = (await issue(0)).split('.');
-    for (const given of [`${id}.0123456789abcdef`, id, undefined, {}])
+    for (const given of [`${id}.0123456789abcdef`, id!, ''])
       await expect(verifyCredential(store, given, 0)).rejects.toThrow('does not know this token');
   });
 

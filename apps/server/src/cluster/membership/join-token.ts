@@ -57,9 +57,9 @@ export async function issueCredential(store: KeyValueStore, now: number, ttlMs: 
 }
 
 /** @throws UserError if the credential is unknown or has expired */
-export async function verifyCredential(store: KeyValueStore, given: unknown, now: number): Promise<void> {
+export async function verifyCredential(store: KeyValueStore, given: string, now: number): Promise<void> {
   const advice = 'nestor server token on a server prints a new one';
-  const credential = typeof given === 'string' ? parseBootstrapToken(given) : undefined;
+  const credential = parseBootstrapToken(given);
   const [found] = credential === undefined ? [] : (await store.range({ key: PREFIX + credential.id })).kvs;
   const stored = found && decode(found.value);
   if (

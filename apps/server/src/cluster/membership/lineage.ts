@@ -1,18 +1,9 @@
 import { readKnownServers, type Recovery } from '#cluster';
 import { UserError } from '#machinery';
+import { type Lineage, type LogEnd, operations } from '#servers-api/operations';
 import { type LocalServer, updateIdentity } from '../../machine/local-server';
 import { findStoreDamage, inspectOwnStore } from '../../machine/store-files';
 import { type AskOptions, askServer, UnknownRequestError } from '../../machine/supervisor-client';
-
-/** The request and the response of `membership/lineage`: which recoveries of which cluster a server knows. */
-export interface Lineage {
-  readonly cluster: string;
-  readonly recoveries: readonly Recovery[];
-  /** The server has stood down, or its store is damaged. */
-  readonly needsRepair?: boolean;
-  /** The server's version does not know recoveries, so it cannot stand down. */
-  readonly isLegacy?: boolean;
-}
 
 /** A start waits this long for a server that is down. */
 const RESPONSE_MS = 2_000;
@@ -56,7 +47,7 @@ async function sendLineage(
   options: AskOptions,
 ): Promise<Lineage | UserError> {
   try {
-    const other = await askServer<Lineage>(local.directory, address, 'membership/lineage', own, {
+    const other = await askServer(local.directory, address, operations.membership.lineage, own, {
       timeoutMs: RESPONSE_MS,
       ...options,
     });
@@ -81,15 +72,6 @@ export async function checkLineage(local: LocalServer): Promise<void> {
   const others = readKnownServers(local.directory, local.self).slice(1);
   for (const other of await Promise.all(others.map(({ address }) => exchangeLineage(local, address))))
     if (!(other instanceof Error)) await yieldToNewer(local, other);
-}
-
-/** The response to `membership/log-end`. The status of a store member has only its commit index and its current term. */
-export interface LogEnd {
-  /** Decimal. */
-  readonly clusterId: string;
-  readonly lastTerm: number;
-  readonly lastIndex: number;
-  readonly isVoter: boolean;
 }
 
 /** Reads the whole store. Throws a UserError if it is damaged. */

@@ -1,7 +1,18 @@
-import { Body, Controller } from '@nestjs/common';
+import { Controller } from '@nestjs/common';
 import { gatewayTls, version } from '#cluster';
 import { systemClock } from '#machinery';
 import { publicKeyPin } from '#pki';
+import {
+  type Admission,
+  type Applicant,
+  type Hello,
+  type Invitation,
+  type Lineage,
+  type LogEnd,
+  operations,
+  type ProbeResult,
+  type TokenRequest,
+} from '#servers-api/operations';
 import { type PoolRecords } from '#volumes/replicated';
 import { Operation } from '../../machine/api/operation';
 import { LocalServer } from '../../machine/local-server';
@@ -11,12 +22,11 @@ import { readRecords } from '../../volumes/pool/pool-files';
 import { ServerAdmissions } from './admission';
 import { ServerFencing } from './fencing';
 import { formatJoinToken, issueCredential } from './join-token';
-import { type Lineage, type LogEnd, readLogEnd } from './lineage';
+import { readLogEnd } from './lineage';
 import { OwnMembership } from './own-membership';
-import { type Admission, type Hello, type Invitation, type ProbeResult } from './protocol';
 
 /** A machine that joins has no certificate yet. `ServerAdmissions` checks the token in its requests. */
-@Controller('membership')
+@Controller()
 export class MembershipController {
   constructor(
     private readonly local: LocalServer,
@@ -27,33 +37,33 @@ export class MembershipController {
     private readonly fencing: ServerFencing,
   ) {}
 
-  @Operation('hello', 'anybody')
+  @Operation(operations.membership.hello)
   hello(): Hello {
     return { version, time: systemClock.now(), caPem: gatewayTls(this.local.directory, 'tls').caPem };
   }
 
-  @Operation('check', 'anybody')
-  check(@Body() body: unknown): Promise<Invitation> {
-    return this.admissions.check(body);
+  @Operation(operations.membership.check)
+  check(applicant: Applicant): Promise<Invitation> {
+    return this.admissions.check(applicant);
   }
 
-  @Operation('probe', 'anybody')
-  probe(@Body() body: unknown): Promise<ProbeResult> {
-    return this.admissions.probe(body);
+  @Operation(operations.membership.probe)
+  probe(applicant: Applicant): Promise<ProbeResult> {
+    return this.admissions.probe(applicant);
   }
 
-  @Operation('admit', 'anybody')
-  admit(@Body() body: unknown): Promise<Admission> {
-    return this.admissions.admit(body);
+  @Operation(operations.membership.admit)
+  admit(applicant: Applicant): Promise<Admission> {
+    return this.admissions.admit(applicant);
   }
 
-  @Operation('withdraw', 'anybody')
-  withdraw(@Body() body: unknown): Promise<void> {
-    return this.admissions.withdraw(body);
+  @Operation(operations.membership.withdraw)
+  withdraw(applicant: Applicant): Promise<void> {
+    return this.admissions.withdraw(applicant);
   }
 
-  @Operation('token')
-  async token(@Body('ttlMs') ttlMs: number): Promise<string> {
+  @Operation(operations.membership.token)
+  async token({ ttlMs }: TokenRequest): Promise<string> {
     return formatJoinToken({
       addresses: this.servers.current().map(({ address }) => address),
       caHash: publicKeyPin(gatewayTls(this.local.directory, 'tls').caPem),
@@ -61,23 +71,22 @@ export class MembershipController {
     });
   }
 
-  @Operation('lineage')
-  lineage(@Body() other: Lineage): Promise<Lineage> {
+  @Operation(operations.membership.lineage)
+  lineage(other: Lineage): Promise<Lineage> {
     return this.fencing.receive(other);
   }
 
-  @Operation('log-end')
+  @Operation(operations.membership.logEnd)
   logEnd(): Promise<LogEnd> {
     return readLogEnd(this.local);
   }
 
-  /** The on-disk state of this server's replicated volumes. `nestor server recover` compares it to find missed failovers. */
-  @Operation('copies')
+  @Operation(operations.membership.copies)
   copies(): Promise<PoolRecords> {
     return readRecords(this.local.directory);
   }
 
-  @Operation('leave')
+  @Operation(operations.membership.leave)
   leave(): Promise<void> {
     return this.membership.leave();
   }

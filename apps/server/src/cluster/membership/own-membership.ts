@@ -1,10 +1,11 @@
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { peerUrl } from '#cluster';
 import { delay, errorMessage, scaleTimeout, systemClock, UserError } from '#machinery';
+import { type StatusSection } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { storeBackups } from '../../backups/take-backup';
 import { Lifetime } from '../../machine/lifetime';
-import { LocalServer, LOGGER, type StatusSection, updateIdentity } from '../../machine/local-server';
+import { LocalServer, LOGGER, updateIdentity } from '../../machine/local-server';
 import { ServerList } from '../../machine/server-list';
 import { findStoreDamage } from '../../machine/store-files';
 import { ProcessGroup } from '../../machine/processes/process-group';

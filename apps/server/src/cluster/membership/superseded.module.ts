@@ -1,11 +1,12 @@
 import { Controller, type DynamicModule, Inject, Module, type OnApplicationBootstrap } from '@nestjs/common';
+import { type Lineage, type LogEnd, operations, type ServerStatus } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { Operation } from '../../machine/api/operation';
 import { FirewallService } from '../../machine/firewall/firewall.service';
 import { LocalServer, LOGGER } from '../../machine/local-server';
 import { MachineModule } from '../../machine/machine.module';
-import { serverStatus, type ServerStatus } from '../../machine/processes/server-status';
-import { type Lineage, type LogEnd, readLogEnd, readOwnLineage } from './lineage';
+import { serverStatus } from '../../machine/processes/server-status';
+import { readLogEnd, readOwnLineage } from './lineage';
 
 const nextStep = 'run nestor server repair on it, to rejoin with its volumes';
 
@@ -25,18 +26,18 @@ class SupersededController implements OnApplicationBootstrap {
     this.logger.error(`${this.problem}. Next: ${nextStep}`);
   }
 
-  @Operation('supervisor/status')
+  @Operation(operations.supervisor.status)
   status(): Promise<ServerStatus> {
     const membership = { status: () => ({ lines: [], problems: [this.problem], nextStep }) };
     return serverStatus(this.local, Promise.resolve([]), { membership });
   }
 
-  @Operation('membership/log-end')
+  @Operation(operations.membership.logEnd)
   logEnd(): Promise<LogEnd> {
     return readLogEnd(this.local);
   }
 
-  @Operation('membership/lineage')
+  @Operation(operations.membership.lineage)
   lineage(): Lineage {
     return readOwnLineage(this.local);
   }

@@ -1,6 +1,7 @@
 import { version } from '#cluster';
 import { systemClock, UserError } from '#machinery';
 import { SettingsError } from '#process';
+import { operations, type SettingsChange } from '#servers-api/operations';
 import { StoreError } from '#store';
 import { type Dialog, withInterruption } from '#terminal';
 import { ClusterConfig, keys, readNamedFiles, readValues } from '../../../../composition';
@@ -12,7 +13,6 @@ import { checkNewVirtualAddress } from '../../machine/virtual-address/address-ch
 import { checkServerSettings, checkSupportedKeys } from './check-settings';
 import { fixedKeys } from './differences';
 import { type ConfiguredCluster, rollingChange, undoChange } from './rolling-change';
-import { type SettingsChange } from './settings.service';
 
 /** A key with its new value. Null removes the key. */
 type Assignment = readonly [path: string, text: string | null];
@@ -92,7 +92,7 @@ function parseAssignments(assignments: readonly Assignment[]): ClusterConfig {
   }
 }
 
-function configuredCluster(local: LocalServer, change?: SettingsChange): ConfiguredCluster {
+function configuredCluster(local: LocalServer, change: SettingsChange = { texts: {}, files: {} }): ConfiguredCluster {
   const servers = restartedServers(local);
   const { ask } = servers;
   return {
@@ -101,17 +101,17 @@ function configuredCluster(local: LocalServer, change?: SettingsChange): Configu
       // A restart would otherwise upgrade the server, without a backup.
       const [running, installed] = await Promise.all([
         servers.health(name),
-        ask<string>(name, 'upgrade/installed', {}, 60_000),
+        ask(name, operations.upgrade.installed, {}, 60_000),
       ]);
       if (running.version !== version || installed !== version)
         throw new UserError(
           `it runs ${running.version}, has ${installed} installed, and this command is ${version}; run nestor upgrade first`,
         );
-      await ask(name, 'settings/check', change, 60_000);
+      await ask(name, operations.settings.check, change, 60_000);
     },
-    isChanging: (name) => ask(name, 'settings/changing'),
-    apply: (name) => ask(name, 'settings/apply', change),
-    undo: (name) => ask(name, 'settings/undo'),
-    commit: (name) => ask(name, 'settings/commit'),
+    isChanging: (name) => ask(name, operations.settings.changing, {}),
+    apply: (name) => ask(name, operations.settings.apply, change),
+    undo: (name) => ask(name, operations.settings.undo, {}),
+    commit: (name) => ask(name, operations.settings.commit, {}),
   };
 }

@@ -1,5 +1,5 @@
 import { groupBy } from '#machinery';
-import { type ServerStatus } from '../../machine/processes/server-status';
+import { type ServerStatus } from '#servers-api/operations';
 
 /** The `details` of the section `settings` in a server's status. */
 export interface SettingsDetails {

@@ -1,35 +1,36 @@
-import { Body, Controller, Module } from '@nestjs/common';
+import { Controller, Module } from '@nestjs/common';
+import { operations, type SettingsChange } from '#servers-api/operations';
 import { Operation } from '../../machine/api/operation';
-import { type SettingsChange, SettingsService } from './settings.service';
+import { SettingsService } from './settings.service';
 
-/** The server's half of `nestor server config`. `ConfiguredCluster` describes the responses. */
-@Controller('settings')
+/** The server's half of `nestor server config`. */
+@Controller()
 class SettingsController {
   constructor(private readonly settings: SettingsService) {}
 
-  @Operation('changing')
+  @Operation(operations.settings.changing)
   changing(): boolean {
     return this.settings.isChanging();
   }
 
-  @Operation('check')
-  check(@Body() change: SettingsChange): Promise<void> {
+  @Operation(operations.settings.check)
+  check(change: SettingsChange): Promise<void> {
     return this.settings.check(change);
   }
 
-  @Operation('apply')
-  async apply(@Body() change: SettingsChange): Promise<boolean> {
+  @Operation(operations.settings.apply)
+  async apply(change: SettingsChange): Promise<boolean> {
     await this.settings.apply(change);
     return this.settings.pendingKeys().length > 0;
   }
 
-  @Operation('undo')
+  @Operation(operations.settings.undo)
   async undo(): Promise<boolean> {
     await this.settings.undo();
     return this.settings.pendingKeys().length > 0;
   }
 
-  @Operation('commit')
+  @Operation(operations.settings.commit)
   commit(): Promise<void> {
     return this.settings.commit();
   }

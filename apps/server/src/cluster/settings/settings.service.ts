@@ -7,11 +7,12 @@ import { asAdministrator } from '#cluster';
 import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from '#host';
 import { errorMessage, ignoring, UserError } from '#machinery';
 import { SettingsError } from '#process';
+import { type SettingsChange, type SettingTexts, type StatusSection } from '#servers-api/operations';
 import { volumePools } from '#volumes/replicated';
 import { checkConfig, ClusterConfig, keys, readConfigFile, readNamedFiles, type Values } from '../../../../composition';
 import { locationOptionsOf, withLocation } from '../../backups/open-location';
 import { reserveDomain } from '../../machine/dashboard/domain-objects';
-import { LocalServer, readLocalServer, type StatusSection } from '../../machine/local-server';
+import { LocalServer, readLocalServer } from '../../machine/local-server';
 import { HostCheck, listServerUses } from '../../machine/host-check';
 import { checkOverlay } from '../../machine/overlay-checks';
 import { checkIngressPorts } from '../../machine/port-checks';
@@ -20,15 +21,6 @@ import { checkVirtualAddress } from '../../machine/virtual-address/address-check
 import { checkPool, hasPool, removePool } from '../../volumes/pool/pool-files';
 import { checkServerSettings } from './check-settings';
 import { type SettingsDetails } from './differences';
-
-/** Values by key. Null removes the key. */
-type Texts = Readonly<Record<string, string | null>>;
-
-export interface SettingsChange {
-  readonly texts: Texts;
-  /** The content of the files that the values name, in base64 by key. Each server uses a copy of its own. */
-  readonly files: Readonly<Record<string, string>>;
-}
 
 const digest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 12);
 
@@ -109,7 +101,7 @@ export class SettingsService {
 
   /** Puts the earlier values back, and keeps other edits of the file. It can be repeated until `commit`. */
   async undo(): Promise<void> {
-    await this.write(JSON.parse((await readPrivateFile(this.undoFile)) ?? '{}') as Texts);
+    await this.write(JSON.parse((await readPrivateFile(this.undoFile)) ?? '{}') as SettingTexts);
   }
 
   async commit(): Promise<void> {
@@ -134,14 +126,14 @@ export class SettingsService {
     }
   }
 
-  private async write(texts: Texts): Promise<void> {
+  private async write(texts: SettingTexts): Promise<void> {
     const file = readConfigFile(this.local.directory);
     const text = file.withValues(withTexts(file.values, texts));
     if (text !== file.text) await writeFileAtomically(this.local.directory.configFile, text);
   }
 }
 
-function withTexts(values: Values, texts: Texts): Values {
+function withTexts(values: Values, texts: SettingTexts): Values {
   const changed = new Map(values);
   for (const [path, text] of Object.entries(texts)) {
     const key = keys.get(path);
@@ -156,7 +148,7 @@ function withTexts(values: Values, texts: Texts): Values {
  * Copies are named after their content, so an undo finds the earlier file unchanged.
  * @returns the texts with the paths of the copies
  */
-async function copyFiles({ texts, files }: SettingsChange, folder: string): Promise<Texts> {
+async function copyFiles({ texts, files }: SettingsChange, folder: string): Promise<SettingTexts> {
   const copies: Record<string, string> = {};
   for (const [path, content] of Object.entries(files).filter(([key]) => keys.has(key))) {
     copies[path] = join(folder, `${path}-${digest(content)}`);

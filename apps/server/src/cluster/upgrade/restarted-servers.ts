@@ -1,22 +1,27 @@
 import { resources } from '#api';
 import { asAdministrator, operate, operateEach, readKnownServers, storeAddressOf } from '#cluster';
 import { errorMessage, isConditionTrue } from '#machinery';
+import { type Json, type OperationContract, operations } from '#servers-api/operations';
 import { type StoreOperator } from '#store';
 import { type LocalServer } from '../../machine/local-server';
 import { askServer } from '../../machine/supervisor-client';
-import { type ServerStatus } from '../../machine/processes/server-status';
 import { type RestartedCluster } from './rolling-restart';
 
 interface Servers extends RestartedCluster {
-  readonly ask: <T>(server: string, request: string, body?: unknown, timeoutMs?: number) => Promise<T>;
+  readonly ask: <Request, Response>(
+    server: string,
+    operation: OperationContract<Request, Json<Response>>,
+    request: NoInfer<Request>,
+    timeoutMs?: number,
+  ) => Promise<Response>;
 }
 
 /** How `nestor upgrade` and `nestor server config` check and restart the servers. */
 export function restartedServers({ directory, self }: LocalServer): Servers {
   const servers = readKnownServers(directory, self);
   const serverNamed = (name: string) => servers.find((server) => server.name === name)!;
-  const ask = <T>(name: string, request: string, body: unknown = {}, timeoutMs?: number): Promise<T> =>
-    askServer<T>(directory, serverNamed(name).address, request, body, { timeoutMs });
+  const ask: Servers['ask'] = (name, operation, request, timeoutMs) =>
+    askServer(directory, serverNamed(name).address, operation, request, { timeoutMs });
   const withMember = <T>(name: string, use: (operator: StoreOperator) => Promise<T>): Promise<T> =>
     operateEach(storeAddressOf(directory, [serverNamed(name)]), ([operator]) => use(operator!));
   const dataProblems = async (name: string): Promise<string[]> => {
@@ -37,7 +42,7 @@ export function restartedServers({ directory, self }: LocalServer): Servers {
     ask,
     // The status has more problems, such as an overdue backup, that a restart does not depend on.
     health: async (name) => {
-      const status = await ask<ServerStatus>(name, 'supervisor/status');
+      const status = await ask(name, operations.supervisor.status, {});
       const down = status.processes.flatMap((one) =>
         one.problem === undefined ? [] : `${one.name} is not ready: ${one.problem}`,
       );
@@ -55,6 +60,6 @@ export function restartedServers({ directory, self }: LocalServer): Servers {
       const { memberId } = await withMember(to, (operator) => operator.status());
       await withMember(from, (operator) => operator.moveLeader(memberId));
     },
-    restart: (name) => ask(name, 'upgrade/restart'),
+    restart: (name) => ask(name, operations.upgrade.restart, {}),
   };
 }

@@ -1,6 +1,7 @@
 import { version } from '#cluster';
 import { errorMessage, systemClock, terminalText, UserError } from '#machinery';
 import { type BackupGaps } from '#servers-api';
+import { operations } from '#servers-api/operations';
 import { type Dialog, withInterruption } from '#terminal';
 import { type LocalServer, readLocalServer } from '../../machine/local-server';
 import { withClusterLock } from '../../machine/store-lock';
@@ -43,7 +44,7 @@ function upgradedCluster(
     ...servers,
     workers: [...workers.keys()],
     installedVersion: async (name) =>
-      workers.has(name) ? version : servers.ask(name, 'upgrade/installed', {}, 60_000),
+      workers.has(name) ? version : servers.ask(name, operations.upgrade.installed, {}, 60_000),
     health: (name) => workers.get(name)?.health() ?? servers.health(name),
     restart: (name) => workers.get(name)?.restart() ?? servers.restart(name),
     backUp: async () => {

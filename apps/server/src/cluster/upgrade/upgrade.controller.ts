@@ -2,6 +2,7 @@ import { Controller, Inject } from '@nestjs/common';
 import { resources, strictLeaseAnnotation } from '#api';
 import { asAdministrator } from '#cluster';
 import { ignoring, unlessAborted } from '#machinery';
+import { operations } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { CallerSignal, Operation } from '../../machine/api/operation';
 import { Lifetime } from '../../machine/lifetime';
@@ -11,7 +12,7 @@ import { RESTART_DELAY_MS, runInstalled } from '../../machine/restart';
 const RELAX_MS = 5_000;
 
 /** The server's half of `nestor upgrade`. Later versions send these requests, so their names and responses must not change. */
-@Controller('upgrade')
+@Controller()
 export class UpgradeController {
   constructor(
     private readonly local: LocalServer,
@@ -20,12 +21,12 @@ export class UpgradeController {
   ) {}
 
   /** Runs the installed program, which shows that it starts and accepts this server's `cluster.yaml`. */
-  @Operation('installed')
+  @Operation(operations.upgrade.installed)
   installed(@CallerSignal() signal: AbortSignal): Promise<string> {
     return runInstalled(['server', 'installed', '--data-dir', this.local.directory.root], signal);
   }
 
-  @Operation('restart')
+  @Operation(operations.upgrade.restart)
   async restart(): Promise<void> {
     // The restart may be the undo of a setting that has stopped the API.
     await unlessAborted(AbortSignal.timeout(RELAX_MS), () => relaxLease(this.local, this.local.self.name)).catch(

@@ -1,10 +1,10 @@
 import { resources } from '#api';
 import { asAdministrator, readKnownServers, type ServerAddress, version } from '#cluster';
 import { errorMessage, Semaphore } from '#machinery';
+import { type Json, type NoBody, type OperationContract, operations } from '#servers-api/operations';
 import { type LocalServer } from '../../machine/local-server';
 import { askServer } from '../../machine/supervisor-client';
 import { agentProblems } from '../worker/node-object';
-import { type WorkerStatus } from '../worker/worker-service';
 import { type ServerHealth } from './rolling-restart';
 import { relaxLease } from './upgrade.controller';
 
@@ -18,7 +18,7 @@ export class UpgradedWorker {
   ) {}
 
   async health(): Promise<ServerHealth> {
-    const status = await this.ask<WorkerStatus>('status');
+    const status = await this.ask(operations.worker.status);
     const problems = await asAdministrator({ dataDir: this.local.directory.root }, (client) =>
       agentProblems(client, this.node.name, status.startedAt),
     );
@@ -27,7 +27,7 @@ export class UpgradedWorker {
 
   async restart(): Promise<void> {
     await relaxLease(this.local, this.node.name);
-    await this.ask('restart');
+    await this.ask(operations.upgrade.restart);
   }
 
   /** Why the worker cannot be upgraded now, and what to do. */
@@ -35,7 +35,7 @@ export class UpgradedWorker {
     try {
       const [problem] = (await this.health()).problems;
       if (problem !== undefined) return `${problem}; see nestor status`;
-      const installed = await this.ask<string>('installed', 60_000);
+      const installed = await this.ask(operations.upgrade.installed, 60_000);
       return installed === version
         ? undefined
         : `it has version ${installed}; install ${version} there, and run nestor upgrade again`;
@@ -44,9 +44,9 @@ export class UpgradedWorker {
     }
   }
 
-  private ask<T>(operation: string, timeoutMs?: number): Promise<T> {
+  private ask<T>(operation: OperationContract<NoBody, Json<T>>, timeoutMs?: number): Promise<T> {
     const { name: worker, address } = this.node;
-    return askServer<T>(this.local.directory, address, `upgrade/${operation}`, {}, { worker, timeoutMs });
+    return askServer(this.local.directory, address, operation, {}, { worker, timeoutMs });
   }
 }
 

@@ -1,8 +1,9 @@
 import { json } from 'node:stream/consumers';
 import { dataDirectory } from '#cluster';
+import { type CopyRequest } from '#servers-api/operations';
 import { type Dialog, withInterruption } from '#terminal';
 import { writeToParent } from '../../backups/volume-command';
-import { type CopyReport, type CopyRequest, type LocalNode, localSource, writeAll } from '../../backups/volume-source';
+import { type CopyReport, type LocalNode, localSource, writeAll } from '../../backups/volume-source';
 import { packFlaws } from '../../backups/worker-source';
 
 /** Started by `nestor node join --backups`. Reads a request from standard input, and writes tar entries to standard output. */

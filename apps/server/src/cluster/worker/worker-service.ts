@@ -2,17 +2,18 @@ import { existsSync, readFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Readable } from 'node:stream';
-import { Body, Controller, type DynamicModule, Inject, Module } from '@nestjs/common';
+import { Controller, type DynamicModule, Inject, Module } from '@nestjs/common';
 import { type DataDirectory, hasOnlyVolumes, serverPorts, version } from '#cluster';
 import { errorMessage, UserError } from '#machinery';
 import { removeDirectory } from '#host';
+import { type CopyRequest, operations, type WorkerStatus } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { createHttpsApplication, listen } from '../../machine/api/https-application';
 import { CallerSignal, Operation } from '../../machine/api/operation';
 import { RECEIVER, RestoreController } from '../../backups/restore.controller';
 import { expectVolumes, type Receiver, receiveVolumes } from '../../backups/restored-volumes';
 import { streamFromCommand } from '../../backups/volume-command';
-import { type CopyRequest, listVolumes, type LocalNode } from '../../backups/volume-source';
+import { listVolumes, type LocalNode } from '../../backups/volume-source';
 import { DisksController, MachineFolders } from '../../machine/disks/disks.controller';
 import { LOGGER } from '../../machine/local-server';
 import { RESTART_DELAY_MS, runInstalled } from '../../machine/restart';
@@ -31,54 +32,47 @@ export interface Worker {
   readonly restart: () => void;
 }
 
-/** The response to `upgrade/status`. */
-export interface WorkerStatus {
-  readonly version: string;
-  /** By the worker's clock, in milliseconds since the epoch. */
-  readonly startedAt: number;
-}
-
 const WORKER = Symbol('Worker');
 
-@Controller('backup')
+@Controller()
 class WorkerController {
   constructor(@Inject(WORKER) private readonly worker: Worker) {}
 
-  @Operation('list')
+  @Operation(operations.worker.listVolumes)
   list(): ReturnType<typeof listVolumes> {
     return listVolumes(this.worker.directory, this.worker.node.name);
   }
 
-  @Operation('copy')
-  copy(@Body() request: CopyRequest, @CallerSignal() signal: AbortSignal): Promise<Readable> {
+  @Operation(operations.worker.copyVolumes)
+  copy(request: CopyRequest, @CallerSignal() signal: AbortSignal): Promise<Readable> {
     const { directory, node, logger } = this.worker;
     return streamFromCommand(directory, ['node', 'volumes'], { node, request }, logger, signal);
   }
 }
 
 /** The worker's half of `nestor upgrade`. */
-@Controller('upgrade')
+@Controller()
 class WorkerUpgradeController {
   constructor(@Inject(WORKER) private readonly worker: Worker) {}
 
-  @Operation('status')
+  @Operation(operations.worker.status)
   status(): WorkerStatus {
     return { version, startedAt: Math.round(performance.timeOrigin) };
   }
 
-  @Operation('installed')
+  @Operation(operations.upgrade.installed)
   async installed(@CallerSignal() signal: AbortSignal): Promise<string> {
     return (await runInstalled(['--version'], signal)).replace(/^nestor /, '');
   }
 
-  @Operation('restart')
+  @Operation(operations.upgrade.restart)
   restart(): void {
     setTimeout(this.worker.restart, RESTART_DELAY_MS);
   }
 }
 
 @Module({ controllers: [WorkerController, WorkerUpgradeController, RestoreController, DisksController] })
-class WorkerModule {
+export class WorkerModule {
   static forRoot(worker: Worker): DynamicModule {
     const providers = [
       { provide: WORKER, useValue: worker },

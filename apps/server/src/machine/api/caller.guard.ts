@@ -3,23 +3,22 @@ import { type CanActivate, type ExecutionContext, ForbiddenException, Injectable
 import { Reflector } from '@nestjs/core';
 import { type FastifyRequest } from 'fastify';
 import { isObject } from '#machinery';
+import { type OperationContract } from '#servers-api/operations';
 
-/**
- * Who may call a route besides the group `system:masters`. `node`: the node that the body names in `node`. `anybody`: also callers without
- * a certificate, so the handler must check the body.
- */
-export type Callers = 'administrators' | 'node' | 'anybody';
+/** The operation that a route serves. `@Operation` sets it. */
+export const ServedOperation = Reflector.createDecorator<OperationContract>();
 
-export const OpenTo = Reflector.createDecorator<Callers>();
-
-/** Authorizes by the client certificate. A route without `OpenTo` is for administrators. */
+/** Authorizes by the client certificate. A route without an operation is for administrators. The body is not validated yet. */
 @Injectable()
 export class CallerGuard implements CanActivate {
   constructor(private readonly reflector: Reflector) {}
 
   canActivate(context: ExecutionContext): boolean {
     const request = context.switchToHttp().getRequest<FastifyRequest>();
-    const callers = this.reflector.get(OpenTo, context.getHandler());
+    const callers = this.reflector.get<OperationContract | undefined>(
+      ServedOperation.KEY,
+      context.getHandler(),
+    )?.callers;
     const { isAdministrator, node } = identifyCaller(request);
     if (isAdministrator || callers === 'anybody') return true;
     if (callers !== 'node' || node === undefined)

@@ -4,9 +4,17 @@ import { request, type Server } from 'node:https';
 import { type AddressInfo, connect } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { json, text } from 'node:stream/consumers';
-import { Body, Controller, type INestApplication, Module, Post } from '@nestjs/common';
+import { Controller, type INestApplication, Module, Post } from '@nestjs/common';
 import { UserError } from '#machinery';
 import { createCa, issueCertificate, kubeletClientRequest, nodeRequest } from '#pki';
+import {
+  type Bytes,
+  type Json,
+  type NoBody,
+  type NodeRequest,
+  type OperationContract,
+  operations,
+} from '#servers-api/operations';
 import { silentLogger } from '#telemetry';
 import { LOGGER } from '../local-server';
 import { type TlsOptions } from '../supervisor-client';
@@ -15,20 +23,32 @@ import { CallerSignal, Operation } from './operation';
 
 let streaming: { stream: PassThrough; signal: AbortSignal };
 
+function declare<Request, Response extends Json<unknown> | Bytes>(
+  path: string,
+  callers: OperationContract['callers'],
+  request: OperationContract<Request>['request'],
+  response: Response,
+): OperationContract<Request, Response> {
+  return { path, callers, request, response, description: '', since: '0.1.0', servedBy: ['server'] };
+}
+
+const anyJson: Json<unknown> = { format: 'json' };
+const noBody: OperationContract<NoBody>['request'] = {};
+
 @Controller()
 class Routes {
-  @Operation('secret')
+  @Operation(declare('secret', 'administrators', noBody, anyJson))
   secret() {
     return 'text';
   }
 
-  @Operation('own', 'node')
-  own(@Body('node') node: string) {
+  @Operation(declare('own', 'node', operations.backup.held.request, anyJson))
+  own({ node }: NodeRequest) {
     return { node };
   }
 
-  @Operation('public', 'anybody')
-  open(@Body('error') error?: string) {
+  @Operation(declare('public', 'anybody', { buildSchema: (z) => z.object({ error: z.optional(z.string()) }) }, anyJson))
+  open({ error }: { error?: string }) {
     if (error) throw new UserError(error);
   }
 
@@ -37,7 +57,7 @@ class Routes {
     return 'text';
   }
 
-  @Operation('bytes')
+  @Operation(declare('bytes', 'administrators', noBody, { format: 'bytes' }))
   bytes(@CallerSignal() signal: AbortSignal) {
     streaming = { stream: new PassThrough(), signal };
     streaming.stream.write('first');
@@ -87,6 +107,7 @@ describe("the supervisor's port", () => {
     ['administrator', '/later', 404, {}, { message: 'this server does not know the request /later' }],
     ['node', '/own', 200, { node: 'a' }, { node: 'a' }],
     ['node', '/own', 403, { node: 'b' }, { message: 'the node a may only ask for itself' }],
+    ['node', '/own', 403, null, { message: 'the node a may only ask for itself' }],
     ['node', '/secret', 403, { node: 'a' }, forbidden],
     ['stranger', '/secret', 403, {}, forbidden],
     ['anonymous', '/own', 403, {}, forbidden],

@@ -1,14 +1,42 @@
-import { applyDecorators, createParamDecorator, HttpCode, Post } from '@nestjs/common';
+import { type Readable } from 'node:stream';
+import { applyDecorators, Body, createParamDecorator, HttpCode, type PipeTransform, Post } from '@nestjs/common';
 import { type FastifyReply } from 'fastify';
 import { UserError } from '#machinery';
-import { type Callers, OpenTo } from './caller.guard';
+import { type Bytes, type Json, type NoBody, type OperationContract, parseRequest } from '#servers-api/operations';
+import { ServedOperation } from './caller.guard';
+
+type Result<Response> = Response extends Json<infer Value> ? Value : Readable;
+
+type Handler<Request, Response> = (
+  ...parameters: [Request] extends [NoBody] ? [signal: AbortSignal] : [request: Request, signal: AbortSignal]
+) => Result<Response> | Promise<Result<Response>>;
+
+type HandlerDecorator<Expected> = <Method extends Expected>(
+  target: object,
+  key: string,
+  descriptor: TypedPropertyDescriptor<Method>,
+) => void;
+
+/** Refuses an invalid body with 400, after the guard and before the handler. */
+class RequestPipe implements PipeTransform {
+  constructor(private readonly operation: OperationContract) {}
+
+  transform(body: unknown): Promise<unknown> {
+    return parseRequest(this.operation, body);
+  }
+}
 
 /**
- * Declares a route for `askServer`: a POST with JSON. The handler returns JSON data or a `Readable` of bytes, and the caller gets the
- * message of an error. Servers of other versions call it, so its name, request and response must stay compatible.
+ * Makes a method the handler of an operation, in a controller without a path prefix. If the operation has a request, the first parameter
+ * gets the validated body; it needs no `@Body()`. The caller gets the message of an error that the handler throws.
  */
-export function Operation(name: string, callers: Callers = 'administrators'): MethodDecorator {
-  return applyDecorators(Post(name), HttpCode(200), OpenTo(callers));
+export function Operation<Request, Response extends Json<unknown> | Bytes>(
+  operation: OperationContract<Request, Response>,
+): HandlerDecorator<Handler<Request, Response>> {
+  return (target, key, descriptor) => {
+    applyDecorators(Post(operation.path), HttpCode(200), ServedOperation(operation))(target, key, descriptor);
+    if (operation.request.buildSchema !== undefined) Body(new RequestPipe(operation))(target, key, 0);
+  };
 }
 
 /** An `AbortSignal` that aborts when the caller is gone, or the supervisor stops. */

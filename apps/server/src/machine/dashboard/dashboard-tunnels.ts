@@ -3,6 +3,7 @@ import { connect } from 'node:net';
 import { type Duplex, pipeline } from 'node:stream';
 import { Injectable, type OnModuleInit } from '@nestjs/common';
 import { HttpAdapterHost } from '@nestjs/core';
+import { dashboardTunnelPath } from '#servers-api/operations';
 import { identifyCaller } from '../api/caller.guard';
 import { OptionalServices } from '../processes/optional-services';
 
@@ -32,7 +33,7 @@ export class DashboardTunnels implements OnModuleInit {
     caller.on('error', () => caller.destroy());
     if (!identifyCaller(request).isAdministrator)
       return refuse(403, "this request needs an administrator's certificate");
-    if (request.url !== '/dashboard/tunnel') return refuse(404, 'only /dashboard/tunnel switches protocols');
+    if (request.url !== dashboardTunnelPath) return refuse(404, `only ${dashboardTunnelPath} switches protocols`);
     if (this.open >= MAX_TUNNELS) return refuse(429, `${MAX_TUNNELS} connections to the dashboard are open`);
     const { url } = this.services.report().dashboard ?? {};
     if (url === undefined)

@@ -1,6 +1,7 @@
 import { Controller } from '@nestjs/common';
 import { type DashboardState } from '#dashboard-access';
 import { pollUntil, systemClock, UserError } from '#machinery';
+import { operations } from '#servers-api/operations';
 import { CallerSignal, Operation } from '../api/operation';
 import { LocalServer } from '../local-server';
 import { askServer, NoResponseError } from '../supervisor-client';
@@ -13,7 +14,7 @@ const WAIT_MS = 5_000;
 const POLL_MS = 100;
 
 /** Starts the dashboard for `nestor dashboard` on another machine, whose request a gateway has authorized. */
-@Controller('dashboard')
+@Controller()
 export class DashboardController {
   constructor(
     private readonly local: LocalServer,
@@ -23,19 +24,20 @@ export class DashboardController {
   ) {}
 
   /** Prefers the server of the log service, whose database has the history. While that server is down, this one stands in. */
-  @Operation('start')
+  @Operation(operations.dashboard.start)
   async start(@CallerSignal() signal: AbortSignal): Promise<DashboardState> {
     const { directory, self } = this.local;
     const { address } = (await this.logsHost.find()) ?? self;
     try {
-      if (address !== self.address) return await askServer(directory, address, 'dashboard/start-here', {}, { signal });
+      if (address !== self.address)
+        return await askServer(directory, address, operations.dashboard.startHere, {}, { signal });
     } catch (error) {
       if (!(error instanceof NoResponseError) || signal.aborted) throw error;
     }
     return this.startHere(signal);
   }
 
-  @Operation('start-here')
+  @Operation(operations.dashboard.startHere)
   async startHere(@CallerSignal() signal: AbortSignal): Promise<DashboardState> {
     const { self, config } = this.local;
     const publicUrl = config.environmentOf('dashboard')['PUBLIC_URL'];

@@ -5,6 +5,7 @@ import { serverDirectory } from '#cluster';
 import { ignoreMissing, measureDirectory } from '#host';
 import { getOrCreate, systemClock, waitAtMost } from '#machinery';
 import { type Disk, type DiskUse } from '#servers-api';
+import { type DisksReport, operations } from '#servers-api/operations';
 import { findLocalVolumes } from '#snapshot';
 import { type Logger } from '#telemetry';
 import { Operation } from '../api/operation';
@@ -21,13 +22,6 @@ export abstract class MachineFolders {
   abstract readonly backups?: string;
 }
 
-/** The response to `disks/report`. */
-export interface DisksReport {
-  readonly disks: readonly Disk[];
-  /** What the files of each local volume take, by its name. */
-  readonly volumeBytes?: Readonly<Record<string, number>>;
-}
-
 const SAMPLE_MS = 600_000;
 /** One week. */
 const MAX_SAMPLES = 1008;
@@ -37,7 +31,7 @@ const COUNT_PAUSE_FACTOR = 100;
 const COUNT_WAIT_MS = 300;
 
 /** Reports how full this machine's disks are, and how fast they fill. It counts files only while somebody asks. */
-@Controller('disks')
+@Controller()
 export class DisksController implements OnApplicationBootstrap, OnModuleDestroy {
   /** A network disk that hangs must not take one thread after the other. */
   private readonly disks = new SharedRead(0, () => this.readDisks());
@@ -60,7 +54,7 @@ export class DisksController implements OnApplicationBootstrap, OnModuleDestroy 
     clearInterval(this.timer);
   }
 
-  @Operation('report')
+  @Operation(operations.disks.report)
   async report(): Promise<DisksReport> {
     const current = await this.disks.get();
     if (systemClock.monotonic() >= this.nextCountAt) await waitAtMost(systemClock, COUNT_WAIT_MS, this.count());

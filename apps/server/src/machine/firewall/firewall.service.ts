@@ -6,9 +6,10 @@ import { exists, findProgram, readOptional, runProgram, tryProgram, writeFileAto
 import { createRunCommand, StampedTables } from '#host-network';
 import { errorMessage, scaleTimeout } from '#machinery';
 import { canonicalIp, firewallTable, renderFirewall } from '#network';
+import { type StatusSection } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { Lifetime } from '../lifetime';
-import { LocalServer, LOGGER, type StatusSection } from '../local-server';
+import { LocalServer, LOGGER } from '../local-server';
 import { listMachines, planFirewall } from './rules';
 
 const CHECK_MS = scaleTimeout(10_000);

@@ -12,6 +12,7 @@ import {
 import { delay, getOrCreate, scaleTimeout, systemClock, UserError } from '#machinery';
 import { RotatingLog, type SupervisedProcess } from '#host';
 import { HttpRequestError, sendRequest } from '#http';
+import { type ProcessStatus } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { endSurvivor } from '../kill-components';
 import { Lifetime } from '../lifetime';
@@ -21,15 +22,6 @@ import { pollDelayMs } from './poll-delay';
 import { commandOf, sharedProcessCommand } from './process-commands';
 import { SharedProcess } from './shared-process';
 import { type ProcessCommand, spawnProcess, superviseProcess } from './supervised-process';
-
-export interface ProcessStatus {
-  readonly name: ProcessName;
-  /** Absent while the process is down. */
-  readonly pid?: number;
-  readonly restarts: number;
-  /** Why it is not ready. */
-  readonly problem?: string;
-}
 
 const READY_MS = scaleTimeout(120_000);
 const CHECK_MS = scaleTimeout(5_000);

@@ -1,34 +1,16 @@
 import { X509Certificate } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type ServerAddress, version } from '#cluster';
+import { version } from '#cluster';
 import { errorMessage, scaleTimeout, systemClock, unlessAborted } from '#machinery';
+import {
+  type ProcessStatus,
+  type ReportedSection,
+  type ServerStatus,
+  type StatusSection,
+} from '#servers-api/operations';
 import { keys } from '../../../../composition';
-import { type LocalServer, type StatusSection } from '../local-server';
-import { type ProcessStatus } from './process-group';
-
-/** The response to `supervisor/status`. */
-export interface ServerStatus extends ServerAddress {
-  /** Of the running supervisor. */
-  readonly version: string;
-  /** The server's clock, and the start of its supervisor, in milliseconds since the epoch. */
-  readonly time: number;
-  readonly startedAt: number;
-  readonly processes: readonly ProcessStatus[];
-  /** The certificate that expires first. */
-  readonly certificate: { readonly name: string; readonly expires: string };
-  /** Older versions do not report it. */
-  readonly storeQuotaBytes?: number;
-  /** By module. */
-  readonly sections: Readonly<Record<string, ReportedSection>>;
-  /** Those of the processes, the certificates and the sections. Empty if the server is healthy. */
-  readonly problems: readonly string[];
-}
-
-interface ReportedSection extends StatusSection {
-  /** The module has failed to report. Its only problem says why. */
-  readonly isUnread?: true;
-}
+import { type LocalServer } from '../local-server';
 
 interface StatusSource {
   status(): Promise<StatusSection> | StatusSection;

@@ -2,11 +2,12 @@ import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nest
 import { lastingProcesses, type ProcessName } from '#cluster';
 import { makePrivateDirectory } from '#host';
 import { scaleTimeout, systemClock, unlessAborted, waitAtMost } from '#machinery';
+import { type ProcessStatus } from '#servers-api/operations';
 import { Lifetime } from '../lifetime';
 import { LocalServer } from '../local-server';
 import { ServerList } from '../server-list';
 import { OptionalServices } from './optional-services';
-import { ProcessGroup, type ProcessStatus } from './process-group';
+import { ProcessGroup } from './process-group';
 
 /** How long a process waits for the one before it. Afterwards it starts anyway, and retries its connections itself. */
 const DEPENDENCY_MS = scaleTimeout(30_000);

@@ -2,19 +2,12 @@ import { join } from 'node:path';
 import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import { readPrivateFile, writeFileAtomically } from '#host';
 import { jsonEquals, Semaphore, UserError } from '#machinery';
+import { type Ledger, operations, type PeerState } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { LocalServer, LOGGER } from '../../machine/local-server';
 import { ServerList } from '../../machine/server-list';
 import { askServer } from '../../machine/supervisor-client';
-import { type Ledger, mergeLedgers } from './ledger';
-
-/** The request and the response of `alerts/exchange`. */
-export interface PeerState {
-  readonly name: string;
-  /** `off`: the server has no URL to send to. */
-  readonly role: 'off' | 'standby' | 'sender';
-  readonly ledger?: Ledger;
-}
+import { mergeLedgers } from './ledger';
 
 /** Chooses the server that sends alerts, and shares the ledger. It does not use the store, so it works without a majority. */
 @Injectable()
@@ -71,7 +64,7 @@ export class AlertPeers implements OnModuleInit {
   private async exchange(): Promise<PeerState[]> {
     const [, ...others] = this.servers.current();
     const responses = await Promise.allSettled(
-      others.map(({ address }) => askServer<PeerState>(this.local.directory, address, 'alerts/exchange', this.state())),
+      others.map(({ address }) => askServer(this.local.directory, address, operations.alerts.exchange, this.state())),
     );
     // Failed requests are ignored here, because `nestor status` already reports unreachable servers.
     const peers = responses.flatMap((response) => (response.status === 'fulfilled' ? response.value : []));

@@ -1,14 +1,15 @@
-import { Body, Controller, Module } from '@nestjs/common';
+import { Controller, Module } from '@nestjs/common';
+import { operations, type PeerState } from '#servers-api/operations';
 import { Operation } from '../../machine/api/operation';
-import { AlertPeers, type PeerState } from './alert-peers';
+import { AlertPeers } from './alert-peers';
 import { AlertsService } from './alerts.service';
 
-@Controller('alerts')
+@Controller()
 class AlertsController {
   constructor(private readonly peers: AlertPeers) {}
 
-  @Operation('exchange')
-  exchange(@Body() caller: PeerState): Promise<PeerState> {
+  @Operation(operations.alerts.exchange)
+  exchange(caller: PeerState): Promise<PeerState> {
     return this.peers.respond(caller);
   }
 }

@@ -1,15 +1,16 @@
 import { createHash } from 'node:crypto';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { errorMessage, systemClock, unlessAborted } from '#machinery';
+import { type Ledger, type StatusSection } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { observeCluster } from '../health/observations';
 import { type Findings, findProblems } from '../health/problems';
 import { Lifetime } from '../../machine/lifetime';
-import { LocalServer, LOGGER, type StatusSection } from '../../machine/local-server';
+import { LocalServer, LOGGER } from '../../machine/local-server';
 import { readUrlFile } from '../../cluster/settings/check-settings';
 import { AlertPeers } from './alert-peers';
 import { findCriticalCauses } from './critical-causes';
-import { causePrefix, type Ledger, planChanges } from './ledger';
+import { causePrefix, planChanges } from './ledger';
 import { alertmanagerMessage, isAlertmanager, slackMessages } from './messages';
 
 type UrlKey = 'alertUrlFile' | 'heartbeatUrlFile';

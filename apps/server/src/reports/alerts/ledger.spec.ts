@@ -1,5 +1,6 @@
+import { type Ledger } from '#servers-api/operations';
 import { type Findings } from '../health/problems';
-import { type Ledger, mergeLedgers, planChanges } from './ledger';
+import { mergeLedgers, planChanges } from './ledger';
 
 class Sender {
   private previous: Findings = { problems: [], unchecked: [] };

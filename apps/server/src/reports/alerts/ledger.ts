@@ -1,20 +1,5 @@
+import { type Alert, type Ledger } from '#servers-api/operations';
 import { type Findings, type Problem } from '../health/problems';
-
-/** A problem that the receiver has been told about. Times are in milliseconds since the epoch. */
-export interface Alert extends Problem {
-  readonly since: number;
-  readonly isResolved: boolean;
-  /** Of two records with the same ID, the later one counts. */
-  readonly changedAt: number;
-}
-
-/** What a receiver has accepted. Every server keeps a copy, so that the next sender repeats nothing. */
-export interface Ledger {
-  /** A digest of the receiver's URL. A new receiver starts a new ledger. */
-  readonly receiver: string;
-  readonly createdAt: number;
-  readonly alerts: readonly Alert[];
-}
 
 /** The IDs of the causes of `nestor why` begin with this. */
 export const causePrefix = 'why/';

@@ -1,6 +1,7 @@
 import { terminalText } from '#machinery';
+import { type Alert } from '#servers-api/operations';
 import { formatProblem } from '../health/problems';
-import { type Alert, causePrefix } from './ledger';
+import { causePrefix } from './ledger';
 
 /** Alertmanager resolves an alert that has not been repeated for this long. It must outlast a change of the sender. */
 const VALID_MS = 3_600_000;

@@ -23,9 +23,10 @@ import {
 } from '#machinery';
 import { tryConnect } from '#host-network';
 import { wireGuard } from '#network';
+import { type ClusterVolume, operations, type ServerStatus } from '#servers-api/operations';
 import { type MemberStatus } from '#store';
 import { lineageOf, type ReplicatedVolume, type VolumePool } from '#volumes/replicated';
-import { type ClusterVolume, listClusterVolumes } from '../../volumes/objects/cluster-volumes';
+import { listClusterVolumes } from '../../volumes/objects/cluster-volumes';
 import {
   listMalformedObjects,
   listPools,
@@ -35,10 +36,8 @@ import {
 import { askServer } from '../../machine/supervisor-client';
 import { ServerMembers } from '../../cluster/membership/members';
 import { restoredServerAnnotation } from '../../cluster/membership/protocol';
-import { type ServerStatus } from '../../machine/processes/server-status';
 import { readClaimFacts } from '../../volumes/unclaimed/read-claim-facts';
 import { type ClaimFacts } from '../../volumes/unclaimed/unclaimed-data';
-import { type WorkerStatus } from '../../cluster/worker/worker-service';
 
 /** Why something could not be read. */
 interface Failure {
@@ -130,7 +129,7 @@ async function readServer(directory: ServerDirectory, server: ServerAddress): Pr
   const start = systemClock.now();
   try {
     const options = { timeoutMs: RESPONSE_MS };
-    const status = await askServer<ServerStatus>(directory, server.address, 'supervisor/status', {}, options);
+    const status = await askServer(directory, server.address, operations.supervisor.status, {}, options);
     const differenceMs = Math.max(start - status.time, status.time - systemClock.now());
     if (differenceMs <= MAX_CLOCK_DIFFERENCE_MS) return status;
     const problem = `its clock differs from this machine's by ${Math.round(differenceMs / 1000)} s`;
@@ -214,7 +213,7 @@ function addWorkerVersions(
     const agent = tryConnect(node.address, serverPorts.nodeAgent, WORKERS_MS);
     const options = { worker: node.name, signal: AbortSignal.any([signal]) };
     return (
-      askServer<WorkerStatus>(directory, node.address, 'upgrade/status', {}, options)
+      askServer(directory, node.address, operations.worker.status, {}, options)
         .then(({ version }) => ({ ...node, version: /^[\w.+-]{1,64}$/.exec(version)?.[0] }))
         // Workers of older versions, and workers without `--backups`, do not serve this request.
         .catch(async () => ({ ...node, isUnreachable: (await agent) === 'silent' }))

@@ -1,5 +1,5 @@
 import { serverDirectory } from '#cluster';
-import { type ServerStatus } from '../../machine/processes/server-status';
+import { type ServerStatus } from '#servers-api/operations';
 import { type Observations } from './observations';
 import { findProblems } from './problems';
 

@@ -4,6 +4,7 @@ import { readKnownServers, runSubcommand } from '#cluster';
 import { exists } from '#host';
 import { errorMessage, UserError } from '#machinery';
 import { type Action, type Caller } from '#servers-api';
+import { operations } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { LocalServer, LOGGER } from '../../machine/local-server';
 import { streamFromServer } from '../../machine/supervisor-client';
@@ -39,7 +40,7 @@ export class ActionsService {
     const holder = readKnownServers(directory, self).find(({ name }) => name === server && name !== self.name);
     if (holder === undefined || url.includes('://') || (await exists(url)))
       return this.spawn({ ...request, name: url });
-    return streamFromServer(directory, holder.address, 'remote/act', request, { timeoutMs: 60_000 });
+    return streamFromServer(directory, holder.address, operations.remote.act, request, { timeoutMs: 60_000 });
   }
 
   private spawn(request: Action & Caller): Readable {

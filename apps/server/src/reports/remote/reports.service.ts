@@ -12,10 +12,10 @@ import {
   unlessAborted,
 } from '#machinery';
 import { type Caller, type ServerList, type VolumeList } from '#servers-api';
+import { type DisksReport, operations } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { isBackupOf } from '../../backups/backup-catalog';
 import { listOnServers } from '../../backups/list-on-servers';
-import { type DisksReport } from '../../machine/disks/disks.controller';
 import { type ClusterStatus, describeCrowding, summarizeCluster } from '../health/cluster-status';
 import { observeCluster } from '../health/observations';
 import { findProblems } from '../health/problems';
@@ -111,7 +111,7 @@ export class ReportsService {
     const server = readKnownServers(directory, self).find((one) => one.name === name);
     const { address = name } = server ?? node.status?.addresses?.find(({ type }) => type === 'InternalIP') ?? {};
     const options = { signal, timeoutMs: 3_000, worker: server ? undefined : name };
-    return askServer<DisksReport>(directory, address, 'disks/report', {}, options).catch(async () => {
+    return askServer(directory, address, operations.disks.report, {}, options).catch(async () => {
       // Kubelets, older versions and workers without `--backups` report only the totals.
       const path = `/api/v1/nodes/${name}/proxy/stats/summary`;
       const summary: unknown = await unlessAborted(signal, () => client.raw({ method: 'GET', path }));

@@ -1,6 +1,6 @@
 import { type BackupList, type Machine, type ServerList, type UnclaimedData, type Volume } from '#servers-api';
+import { type DisksReport } from '#servers-api/operations';
 import { freeBytesIn, storageBytes, summarizeVolumes, type VolumeSummary } from '#volumes/replicated';
-import { type DisksReport } from '../../machine/disks/disks.controller';
 import { type Observations } from '../health/observations';
 import { listSnapshots } from '../../volumes/commands/claim-snapshots';
 import { type ClaimFacts, claimTimeOf, whyBlocked } from '../../volumes/unclaimed/unclaimed-data';

@@ -1,5 +1,6 @@
 import { Controller } from '@nestjs/common';
 import { readCopiesReport } from '#images/uploads';
+import { operations, type ServerStatus, type StatusSection } from '#servers-api/operations';
 import { AlertsService } from '../alerts/alerts.service';
 import { Operation } from '../../machine/api/operation';
 import { BackupService } from '../../backups/backup.service';
@@ -7,15 +8,15 @@ import { StoreBackupService } from '../../backups/store-backup.service';
 import { DashboardDomain } from '../../machine/dashboard/dashboard-domain';
 import { FirewallService } from '../../machine/firewall/firewall.service';
 import { KeysService } from '../../cluster/keys/keys.service';
-import { LocalServer, type StatusSection } from '../../machine/local-server';
+import { LocalServer } from '../../machine/local-server';
 import { OwnMembership } from '../../cluster/membership/own-membership';
 import { OptionalServices } from '../../machine/processes/optional-services';
-import { serverStatus, type ServerStatus } from '../../machine/processes/server-status';
+import { serverStatus } from '../../machine/processes/server-status';
 import { ServerSupervisor } from '../../machine/processes/supervisor';
 import { SettingsService } from '../../cluster/settings/settings.service';
 import { VirtualAddress } from '../../machine/virtual-address/virtual-address';
 
-@Controller('supervisor')
+@Controller()
 export class StatusController {
   constructor(
     private readonly local: LocalServer,
@@ -32,7 +33,7 @@ export class StatusController {
     private readonly dashboard: DashboardDomain,
   ) {}
 
-  @Operation('status')
+  @Operation(operations.supervisor.status)
   status(): Promise<ServerStatus> {
     const { services, membership, backups, virtualAddress, keys, settings, alerts } = this;
     const sources = {

@@ -2,16 +2,11 @@ import { type PersistentVolume, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { asAdministrator, type ServerAddress } from '#cluster';
 import { type DeepReadonly, formatBytes, groupBy, UserError } from '#machinery';
-import { type BackupManifest } from '#snapshot';
+import { type ClusterVolume } from '#servers-api/operations';
 import { areBound, localPath, volumeAnnotations } from '#volumes';
 import { freeBytesIn, replicated } from '#volumes/replicated';
 import { type LocalServer } from '../../machine/local-server';
 import { listPools, listReplicatedVolumes } from './list-objects';
-
-export type ClusterVolume = BackupManifest['volumes'][number] & {
-  readonly path: string;
-  readonly createdAt?: string;
-};
 
 /** The PersistentVolumes of the class `local-path`, and the replicated ones. */
 export function listClusterVolumes({ directory }: Pick<LocalServer, 'directory'>): Promise<ClusterVolume[]> {

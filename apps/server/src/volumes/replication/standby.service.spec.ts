@@ -2,6 +2,7 @@ import fs from 'node:fs';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { delay, systemClock } from '#machinery';
+import { type SendRequest } from '#servers-api/operations';
 import { silentLogger } from '#telemetry';
 import { FakeClock, settle } from '#testing';
 import { type CopyStatus, replicated, VolumeCopies, type VolumeSpec } from '#volumes/replicated';
@@ -11,7 +12,6 @@ import { askServer, NoResponseError, streamFromServer } from '../../machine/supe
 import { VolumeEventCounter } from './event-counter';
 import { BtrfsError, receiveSnapshot } from '../pool/btrfs';
 import { type BtrfsDisk } from '../pool/btrfs-disk';
-import { type SendRequest } from './primary.controller';
 import { StandbyService } from './standby.service';
 
 jest.mock('../../machine/supervisor-client', () => ({

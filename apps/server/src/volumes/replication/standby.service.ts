@@ -2,6 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { errorMessage, getOrCreate, Semaphore, systemClock } from '#machinery';
+import { operations, type SendRequest } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { type CopyStatus, type Offer, parseSnapshot, replicated, reservedBytes } from '#volumes/replicated';
 import { Lifetime } from '../../machine/lifetime';
@@ -11,7 +12,6 @@ import { askServer, NoResponseError, streamFromServer } from '../../machine/supe
 import { PoolHousekeeper } from './housekeeper';
 import { PoolService } from './pool.service';
 import { BtrfsError, receiveSnapshot } from '../pool/btrfs';
-import { type OfferList, type SendRequest } from './primary.controller';
 import { VolumeEventCounter } from './event-counter';
 
 /** A server whose volumes this one follows. */
@@ -138,10 +138,10 @@ export class StandbyService implements OnApplicationBootstrap {
     let pass = -1;
     while (!signal.aborted && this.wantedPrimaries().has(name)) {
       try {
-        const list = await askServer<OfferList>(
+        const list = await askServer(
           this.local.directory,
           this.addressOf(name),
-          'volumes/offers',
+          operations.volumes.offers,
           { pass },
           { signal },
         );
@@ -261,7 +261,7 @@ export class StandbyService implements OnApplicationBootstrap {
     try {
       const address = this.addressOf(primary.name);
       const options = { signal, timeoutMs: SILENCE_MS };
-      const stream = await streamFromServer(this.local.directory, address, 'volumes/send', request, options);
+      const stream = await streamFromServer(this.local.directory, address, operations.volumes.send, request, options);
       // A full copy inherits no quota. The stream's length is no measure, because it has compressed and cloned ranges as plain data.
       const chunks = whenLongerThan(stream, maxBytes, () => disk.limit(name, snapshot, maxBytes));
       await receiveSnapshot(Readable.from(chunks), disk.path(name), signal).finally(() => stream.destroy());

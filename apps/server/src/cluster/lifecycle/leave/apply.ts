@@ -13,6 +13,7 @@ import {
 import { UploadsClient } from '#images/uploads';
 import { errorMessage, UserError } from '#machinery';
 import { runProgram } from '#host';
+import { operations } from '#servers-api/operations';
 import { type Dialog, withInterruption } from '#terminal';
 import { askServer } from '../../../machine/supervisor-client';
 import { drain } from '../../membership/drain';
@@ -58,7 +59,7 @@ export async function leaveCluster(dialog: Dialog, options: LeaveOptions): Promi
       if (plan.departure === 'drain') await evacuate(dialog, directory, name, options.timeout, waitFor, signal);
       if (plan.departure !== 'none') {
         say('  leaving the store');
-        await askServer(directory, facts.self.address, 'membership/leave', {}, { timeoutMs: LEAVE_MS });
+        await askServer(directory, facts.self.address, operations.membership.leave, {}, { timeoutMs: LEAVE_MS });
       }
     } catch (error) {
       if (!options.force) throw error;

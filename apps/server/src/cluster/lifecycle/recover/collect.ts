@@ -4,14 +4,13 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { pathsIn, type ServerDirectory } from '#cluster';
 import { errorMessage, formatTime, UserError } from '#machinery';
+import { type Json, type NoBody, type OperationContract, operations } from '#servers-api/operations';
 import { readArchive, storeEntry } from '#snapshot';
-import { type PoolRecords } from '#volumes/replicated';
 import { backupAt, locationOptionsOf, readKey, withLocation } from '../../../backups/open-location';
 import { readBackup } from '../../../backups/read-backup';
 import { type LocalServer } from '../../../machine/local-server';
 import { inspectOwnStore } from '../../../machine/store-files';
 import { askServer } from '../../../machine/supervisor-client';
-import { type LogEnd } from '../../membership/lineage';
 import { chooseAddress, type MaintenanceOptions } from '../setup/maintenance';
 import { type Peer } from '../store-facts';
 import { listOtherServers, readPool, refusal, surveyPeers } from '../survey';
@@ -44,13 +43,13 @@ export async function collectRecover(local: LocalServer, options: RecoverOptions
 
 async function addDiskFacts(directory: ServerDirectory, peer: Peer): Promise<Peer> {
   if (peer.lineage === undefined) return peer;
-  const ask = <T>(operation: string): Promise<T | undefined> =>
-    askServer<T>(directory, peer.address, operation, {}, { timeoutMs: LOG_READ_MS }).catch((error: unknown) => {
+  const ask = <T>(operation: OperationContract<NoBody, Json<T>>): Promise<T | undefined> =>
+    askServer(directory, peer.address, operation, {}, { timeoutMs: LOG_READ_MS }).catch((error: unknown) => {
       // The peer cannot read these files, or its version lacks the request. The plan lists such a peer under `unknown`.
       if (error instanceof UserError) return undefined;
       throw error;
     });
-  const [end, records] = await Promise.all([ask<LogEnd>('membership/log-end'), ask<PoolRecords>('membership/copies')]);
+  const [end, records] = await Promise.all([ask(operations.membership.logEnd), ask(operations.membership.copies)]);
   return { ...peer, records, store: end ? { ...end, clusterId: BigInt(end.clusterId) } : peer.store };
 }
 

@@ -13,6 +13,7 @@ import {
 import { listNodeUses, makePrivateDirectory, writeFileAtomically } from '#host';
 import { errorMessage, UserError } from '#machinery';
 import { SettingsError } from '#process';
+import { operations } from '#servers-api/operations';
 import { type SavedConfig } from '#snapshot';
 import { type Dialog, withInterruption } from '#terminal';
 import { ClusterConfig, ConfigFile } from '../../../../../composition';
@@ -119,9 +120,11 @@ async function planServer(
   const withdraw = async (): Promise<void> => {
     // A voter must leave while it runs: one of two servers cannot remove the other.
     if (existsSync(directory.kubeconfig)) {
-      await askServer(directory, address, 'membership/leave', {}, { timeoutMs: LEAVE_MS }).catch((error: unknown) => {
-        if (!(error instanceof NoResponseError)) throw error;
-      });
+      await askServer(directory, address, operations.membership.leave, {}, { timeoutMs: LEAVE_MS }).catch(
+        (error: unknown) => {
+          if (!(error instanceof NoResponseError)) throw error;
+        },
+      );
     }
     await client.withdraw(self).catch((error: unknown) => {
       dialog.warn(`nestor: the cluster will forget this machine in a minute: ${errorMessage(error)}`);

@@ -5,12 +5,12 @@ import { resources } from '#api';
 import { asAdministrator, createDataDirectory, holderOf, readServerIdentity, type ServerDirectory } from '#cluster';
 import { writeFileAtomically } from '#host';
 import { ApiError, delay, errorMessage, findCondition, scaleTimeout, systemClock, UserError } from '#machinery';
+import { operations, type ServerStatus } from '#servers-api/operations';
 import { type Dialog } from '#terminal';
 import { findAddressProblem } from '../../../machine/own-address';
 import { findStoreDamage } from '../../../machine/store-files';
 import { askServer, NoResponseError } from '../../../machine/supervisor-client';
 import { pollDelayMs } from '../../../machine/processes/poll-delay';
-import { type ServerStatus } from '../../../machine/processes/server-status';
 import { type RunningServer, serveUntilStopped, startServer } from '../../../run-server';
 import { removeIncompleteServer, removeServer, withSetupLock } from './removal';
 import { installUnit, journalTail, removeUnit } from './systemd';
@@ -196,7 +196,7 @@ export async function waitUntilReady(
 
 async function readStatus(directory: ServerDirectory, address: string): Promise<ServerStatus | undefined> {
   try {
-    return await askServer<ServerStatus>(directory, address, 'supervisor/status');
+    return await askServer(directory, address, operations.supervisor.status, {});
   } catch (error) {
     // The supervisor creates the certificates for this request.
     if (error instanceof NoResponseError || (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;

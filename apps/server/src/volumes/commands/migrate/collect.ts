@@ -9,6 +9,7 @@ import {
   serverDirectory,
 } from '#cluster';
 import { type DeepReadonly, formatKey, ignoring, isConditionTrue, type ObjectKey } from '#machinery';
+import { operations } from '#servers-api/operations';
 import { areBound, claimIdentity, isVolumeOf, reportedRecords, whySuperseded } from '#volumes';
 import { replicated } from '#volumes/replicated';
 import { localVolumeOf, readPoolRoom } from '../../objects/cluster-volumes';
@@ -97,5 +98,5 @@ async function measure(options: AdministratorOptions, { name, node }: LocalSourc
   const directory = serverDirectory(options.dataDir);
   const servers = readKnownServers(directory, readServerIdentity(directory));
   const address = servers.find((server) => server.name === node)?.address ?? '';
-  return askServer<number>(directory, address, 'volumes/measure', { localVolume: name }, { timeoutMs: MEASURE_MS });
+  return askServer(directory, address, operations.volumes.measure, { localVolume: name }, { timeoutMs: MEASURE_MS });
 }

@@ -1,0 +1,25 @@
+import { alerts } from './alerts';
+import { backup, restore } from './backups';
+import { dashboard, disks, supervisor } from './machine';
+import { keys, settings, upgrade } from './maintenance';
+import { membership } from './membership';
+import { remote } from './remote';
+import { volumes } from './volumes';
+import { worker } from './workers';
+
+/** Every operation on the supervisor's port, by subject. */
+export const operations = {
+  alerts,
+  backup,
+  dashboard,
+  disks,
+  keys,
+  membership,
+  remote,
+  restore,
+  settings,
+  supervisor,
+  upgrade,
+  volumes,
+  worker,
+};

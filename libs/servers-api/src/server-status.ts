@@ -1,0 +1,47 @@
+import { type ProcessName, type ServerAddress } from '#cluster';
+
+/** The response to `supervisor/status`. */
+export interface ServerStatus extends ServerAddress {
+  /** Of the running supervisor. */
+  readonly version: string;
+  /** The server's clock, and the start of its supervisor, in milliseconds since the epoch. */
+  readonly time: number;
+  readonly startedAt: number;
+  readonly processes: readonly ProcessStatus[];
+  /** The certificate that expires first. */
+  readonly certificate: { readonly name: string; readonly expires: string };
+  /** Older versions do not report it. */
+  readonly storeQuotaBytes?: number;
+  /** By module. */
+  readonly sections: Readonly<Record<string, ReportedSection>>;
+  /** Those of the processes, the certificates and the sections. Empty if the server is healthy. */
+  readonly problems: readonly string[];
+}
+
+export interface ProcessStatus {
+  readonly name: ProcessName;
+  /** Absent while the process is down. */
+  readonly pid?: number;
+  readonly restarts: number;
+  /** Why it is not ready. */
+  readonly problem?: string;
+}
+
+/** A module's part of `nestor status`. */
+export interface StatusSection {
+  /** For people. */
+  readonly lines: readonly string[];
+  /** Any problem makes `nestor status` fail. */
+  readonly problems: readonly string[];
+  /** What to do about the problems, if the usual advice for the section does not apply. */
+  readonly nextStep?: string;
+  /** Set by the section about membership: the files of this server's store member are damaged or missing. */
+  readonly isStoreDamaged?: boolean;
+  /** For `--output json`. */
+  readonly details?: unknown;
+}
+
+export interface ReportedSection extends StatusSection {
+  /** The module has failed to report. Its only problem says why. */
+  readonly isUnread?: true;
+}
