@@ -94,6 +94,8 @@ export class SettingsService {
   async apply(change: SettingsChange): Promise<void> {
     if (this.isChanging()) throw new UserError('an earlier change has not finished; run nestor server config undo');
     const { values } = readConfigFile(this.local.directory);
+    // Refuses an unknown key before anything is written. In the undo file, such a key would make every undo fail.
+    withTexts(values, change.texts);
     const earlier = Object.keys(change.texts).map((path) => [path, values.get(path)?.text ?? null]);
     await writeFileAtomically(this.undoFile, JSON.stringify(Object.fromEntries(earlier)));
     await this.write(await copyFiles(change, this.local.directory.settingFiles));
