@@ -1,10 +1,10 @@
 import { createInterface } from 'node:readline';
+import { isatty } from 'node:tty';
+import { type PlanDialog } from '#plans';
 
 /** How a command talks to the person who runs it. */
-export interface Dialog {
-  readonly say: (text: string) => void;
+export interface Dialog extends PlanDialog {
   readonly warn: (text: string) => void;
-  readonly confirm: (question: string) => Promise<boolean>;
 }
 
 /** Looks up `console` at each call, because `reserveStandardOutput` replaces it. */
@@ -12,13 +12,18 @@ export const terminalDialog: Dialog = {
   say: (text) => console.log(text),
   warn: (text) => console.error(text),
   confirm: isConfirmed,
+  // A script that captures the output would wait for the answer to a question that nobody sees.
+  isInteractive: isatty(0) && isatty(1),
 };
 
-/** Asks on the terminal. The end of the input counts as no. */
+/** Asks on the terminal. The end of the input counts as no, and so does Ctrl-C, which the command may otherwise only note for later. */
 async function isConfirmed(question: string): Promise<boolean> {
   process.stdout.write(`${question} Type yes: `);
   const lines = createInterface({ input: process.stdin });
+  const close = (): void => lines.close();
+  process.once('SIGINT', close);
   const answer = await new Promise<string>((resolve) => lines.once('line', resolve).once('close', () => resolve('')));
-  lines.close();
+  process.off('SIGINT', close);
+  close();
   return /^y(es)?$/i.test(answer.trim());
 }

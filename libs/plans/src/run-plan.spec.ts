@@ -1,0 +1,101 @@
+import { digestPlan } from './digest';
+import { type Plan, type Refusal, refuse } from './plan';
+import { NotConfirmedError, PlanChangedError, type PlanDialog, type PlanFlags, runPlan } from './run-plan';
+
+const plan: Plan = {
+  kind: 'discard',
+  lines: ['Deletes the volume.'],
+  deletes: [{ what: 'the claim', wayBack: 'nestor volume undelete' }, { what: 'its snapshots' }],
+  reliesOn: { uid: 'first' },
+  question: 'Delete?',
+};
+const successor = { ...plan, lines: ['Deletes the new volume.'], reliesOn: { uid: 'second' } };
+const terminal = { isInteractive: true };
+let said: string[];
+let asked: string[];
+let applied: Plan[];
+
+beforeEach(() => {
+  said = [];
+  asked = [];
+  applied = [];
+});
+
+/** @param outcomes what the first and the second planning give */
+function run(outcomes: (Plan | Refusal)[], flags: PlanFlags, dialog: Partial<PlanDialog> = {}, isQuiet = false) {
+  const confirm = async (question: string): Promise<boolean> => asked.push(question) > 0;
+  return runPlan({ say: (text) => said.push(text), confirm, ...dialog }, flags, {
+    collect: async () => outcomes.shift()!,
+    plan: (outcome) => outcome,
+    apply: async (confirmed) => void applied.push(confirmed),
+    isQuiet,
+  });
+}
+
+it.each<[string, Plan, PlanFlags, Partial<PlanDialog>, number]>([
+  ['asks on a terminal', plan, {}, terminal, 1],
+  ['does not ask with --yes', { ...plan, asksScripts: true }, { yes: true }, terminal, 0],
+  ['does not ask for a plan that deletes nothing', { ...plan, question: undefined }, {}, terminal, 0],
+  ['goes ahead without a terminal', plan, {}, {}, 0],
+  ['reads the answer of a script if the plan requires that', { ...plan, asksScripts: true }, {}, {}, 1],
+])('%s', async (_, given, flags, dialog, questions) => {
+  await run([given, given], flags, dialog);
+  expect(asked).toHaveLength(questions);
+  expect(applied).toEqual([given]);
+});
+
+it('prints each way back in a dry run, offers the digest, and applies nothing even with --yes', async () => {
+  const offer = jest.fn();
+  await run([plan], { dryRun: true, yes: true }, { ...terminal, offer });
+  expect(said.join('\n').split('\n')).toEqual([
+    'Deletes the volume.',
+    'What is deleted:',
+    '  - the claim. To bring it back: nestor volume undelete',
+    '  - its snapshots. It cannot be brought back',
+    'This was a dry run. Nothing was changed.',
+  ]);
+  expect(offer).toHaveBeenCalledWith(digestPlan(plan), 'Delete?');
+  expect([...asked, ...applied]).toEqual([]);
+});
+
+it('applies nothing after the answer no', async () => {
+  await expect(run([plan], {}, { ...terminal, confirm: async () => false })).rejects.toThrow(NotConfirmedError);
+  expect(applied).toEqual([]);
+});
+
+it('shows the new plan, and applies nothing, if the plan has changed during the question', async () => {
+  await expect(run([plan, successor], {}, terminal)).rejects.toThrow(PlanChangedError);
+  expect(said.at(-1)).toContain('Deletes the new volume.');
+  expect(applied).toEqual([]);
+});
+
+it('applies nothing if the facts after the question refuse the command', async () => {
+  await expect(run([plan, refuse('in-use', 'it is in use')], {}, terminal)).rejects.toThrow('it is in use');
+  expect(applied).toEqual([]);
+});
+
+it('applies the later plan if only its notes differ', async () => {
+  const later = { ...plan, notes: ['The copy is 9 s old.'] };
+  await run([plan, later], {}, terminal);
+  expect(applied).toEqual([later]);
+});
+
+it('applies only the plan of a digest, also with --yes', async () => {
+  const flags = { planDigest: digestPlan(plan), yes: true };
+  await expect(run([{ ...plan, reliesOn: { uid: 'second' } }], flags)).rejects.toThrow(PlanChangedError);
+  await run([plan], flags);
+  expect(applied).toEqual([plan]);
+});
+
+it('adds nothing to the output that scripts know of a quiet command', async () => {
+  await run([plan], {}, {}, true);
+  expect(said).toEqual([]);
+  await run([plan], { yes: true }, {}, true);
+  expect(said).toHaveLength(1);
+});
+
+it('gives the same digest for any order of keys, and takes bigints', () => {
+  const digest = (reliesOn: object): string => digestPlan({ ...plan, reliesOn });
+  expect(digest({ a: 1n, b: 2 })).toBe(digest({ b: 2, a: 1n }));
+  expect(digest({ a: 1n })).not.toBe(digest({ a: 2n }));
+});

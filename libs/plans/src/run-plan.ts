@@ -1,0 +1,99 @@
+import { UserError } from '#machinery';
+import { digestPlan } from './digest';
+import { formatPlan } from './format-plan';
+import { type Plan, type Refusal, unlessRefused } from './plan';
+
+export interface PlanDialog {
+  readonly say: (text: string) => void;
+  readonly confirm: (question: string) => Promise<boolean>;
+  /** True if a person sees the output and can answer. */
+  readonly isInteractive?: boolean;
+  /** Gets the plan of a dry run, for a client that confirms it in a later request. */
+  readonly offer?: (digest: string, question: string | undefined) => void;
+}
+
+export interface PlanFlags {
+  readonly dryRun?: boolean;
+  /** Applies the plan without a question. */
+  readonly yes?: boolean;
+  /** The digest of the plan that a person has confirmed after a dry run. No other plan is applied. */
+  readonly planDigest?: string;
+}
+
+interface PlannedCommand<Facts, Outcome, Result> {
+  /** Reads, and changes nothing. It is called again after a question. */
+  readonly collect: () => Promise<Facts>;
+  readonly plan: (facts: Facts) => Outcome;
+  /** Other commands may run at the same time, so its writes need preconditions. */
+  readonly apply: (plan: Exclude<Outcome, Refusal>, facts: Facts) => Promise<Result>;
+  /** `apply` sends the plan's digest to a server, which plans again. So `collect` is called only once. */
+  readonly isCheckedByServer?: boolean;
+  /** Scripts may compare this command's whole output. So only a plan with a question is printed, and only on a terminal or with `yes`. */
+  readonly isQuiet?: boolean;
+}
+
+export class NotConfirmedError extends UserError {
+  constructor() {
+    super('the plan was not confirmed; type yes, or add --yes. Nothing was changed');
+  }
+}
+
+/** The facts now give another plan than the confirmed one. The new plan has been printed. */
+export class PlanChangedError extends UserError {
+  constructor(readonly plan: Plan) {
+    super(
+      'the plan has changed since it was shown; to confirm the new one, run the command again. Nothing was changed',
+    );
+  }
+}
+
+/**
+ * Prints a command's plan, has it confirmed, and applies it.
+ * @returns the result of `apply`, or undefined after a dry run
+ * @throws UserError for a refusal, NotConfirmedError, PlanChangedError. Nothing has been changed then
+ */
+export async function runPlan<Facts, Outcome extends Plan | Refusal, Result>(
+  dialog: PlanDialog,
+  flags: PlanFlags,
+  command: PlannedCommand<Facts, Outcome, Result>,
+): Promise<Result | undefined> {
+  const facts = await command.collect();
+  const plan = unlessRefused(command.plan(facts));
+  const shown: Plan = plan;
+  if (flags.dryRun) {
+    printDryRun(dialog, shown);
+    return undefined;
+  }
+  if (flags.planDigest !== undefined) {
+    requireSamePlan(dialog, flags.planDigest, shown);
+    return command.apply(plan, facts);
+  }
+  const isForPerson = shown.question !== undefined && (dialog.isInteractive || flags.yes);
+  if (!command.isQuiet || isForPerson) dialog.say(formatPlan(shown));
+  if (shown.question === undefined || !willAsk(dialog, flags, shown)) return command.apply(plan, facts);
+  if (!(await dialog.confirm(shown.question))) throw new NotConfirmedError();
+  if (command.isCheckedByServer) return command.apply(plan, facts);
+  // The question may have been open for hours.
+  const currentFacts = await command.collect();
+  const currentPlan = unlessRefused(command.plan(currentFacts));
+  requireSamePlan(dialog, digestPlan(shown), currentPlan);
+  return command.apply(currentPlan, currentFacts);
+}
+
+/** Whether `runPlan` asks the question of a plan that has one. */
+export function willAsk(dialog: PlanDialog, flags: PlanFlags, { asksScripts }: Pick<Plan, 'asksScripts'>): boolean {
+  return !flags.dryRun && !flags.yes && (dialog.isInteractive === true || asksScripts === true);
+}
+
+/** Call it directly only for a dry run that cannot plan further, because the real run would first finish an interrupted command. */
+export function printDryRun(dialog: PlanDialog, plan: Plan): void {
+  dialog.say(formatPlan(plan));
+  dialog.offer?.(digestPlan(plan), plan.question);
+  dialog.say('This was a dry run. Nothing was changed.');
+}
+
+function requireSamePlan(dialog: PlanDialog, confirmedDigest: string, current: Plan): void {
+  if (digestPlan(current) === confirmedDigest) return;
+  dialog.say(`The plan is now:\n${formatPlan(current)}`);
+  throw new PlanChangedError(current);
+}
