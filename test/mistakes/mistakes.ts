@@ -194,8 +194,8 @@ export const mistakes: Readonly<Record<string, Mistake>> = {
   'recovery-ignores-dry-run': {
     capability: 'servers: recovery',
     file: 'apps/server/src/cluster/lifecycle/recover/apply.ts',
-    right: 'if (dryRun) return {};',
-    wrong: '',
+    right: 'runPlan(dialog, options,',
+    wrong: 'runPlan(dialog, { ...options, dryRun: false },',
     suite: 'test/server/recovery/recovery.spec.ts',
     test: 'makes the survivor a cluster',
     symptom: /toBe\([^]*recoveries|recover --yes --dry-run/,
@@ -205,8 +205,8 @@ export const mistakes: Readonly<Record<string, Mistake>> = {
   'restore-ignores-dry-run': {
     capability: 'servers: backups',
     file: 'apps/server/src/backups/partial-restore/restore-part.ts',
-    right: 'if (request.dryRun) return { actions, problems };',
-    wrong: '',
+    right: 'runPlan(request.dialog, request,',
+    wrong: 'runPlan(request.dialog, { ...request, dryRun: false },',
     suite: 'test/server/partial-restore.spec.ts',
     test: 'changes nothing in a dry run, and when it refuses',
     symptom: /not\.toContain|--as none --dry-run/,

@@ -5,6 +5,8 @@ export const serversApi = { group: 'servers.nestor.dev', version: 'v1alpha1' } a
 /** The flags of the commands. */
 export interface ActionOptions {
   readonly dryRun?: boolean;
+  /** From the progress of a dry run. The server applies no other plan. */
+  readonly planDigest?: string;
   readonly overwrite?: boolean;
   readonly as?: string;
   readonly to?: string;
@@ -16,17 +18,19 @@ export interface ActionOptions {
   readonly node?: string;
 }
 
+const planOptions = ['dryRun', 'planDigest'] as const;
+
 /** The options that each action takes. Its name is the resource that RBAC must allow the user to create. */
 export const actionOptions = {
   backups: [],
-  'backups/restore': ['namespace', 'claim', 'node', 'as', 'toNode', 'overwrite', 'dryRun'],
+  'backups/restore': ['namespace', 'claim', 'node', 'as', 'toNode', 'overwrite', ...planOptions],
   'volumes/snapshot': ['as'],
-  'volumes/delete-snapshot': ['snapshot'],
+  'volumes/delete-snapshot': ['snapshot', ...planOptions],
   'volumes/restore': ['snapshot', 'as'],
-  'volumes/rollback': ['snapshot', 'dryRun'],
-  'volumes/promote': ['to', 'dryRun'],
-  'volumes/accept-loss': [],
-  'volumes/undelete': ['volume', 'as', 'dryRun'],
+  'volumes/rollback': ['snapshot', ...planOptions],
+  'volumes/promote': ['to', ...planOptions],
+  'volumes/accept-loss': planOptions,
+  'volumes/undelete': ['volume', 'as', ...planOptions],
 } as const satisfies Record<string, readonly (keyof ActionOptions)[]>;
 
 export interface Action {
@@ -53,8 +57,9 @@ const MAX_TEXT = 400;
 /** @throws NotFound for an unknown action, BadRequest for an invalid name or option */
 export function parseAction(type: string, namespace: string, name: string, options: unknown): Action {
   const isForVolume = type.startsWith('volumes/');
-  if (!isActionType(type) || isForVolume === (namespace === '') || (type === 'backups') !== (name === ''))
-    throw genericServerResponse(404);
+  const isNamespaceRight = isForVolume ? namespace !== '' : namespace === '';
+  const isNameRight = type === 'backups' ? name === '' : name !== '';
+  if (!isActionType(type) || !isNamespaceRight || !isNameRight) throw genericServerResponse(404);
   if (isForVolume && isDns1123Label(namespace).length + isDns1123Subdomain(name).length > 0)
     throw badRequest(`${JSON.stringify(`${namespace}/${name}`)} is not the name of a claim`);
   if (!isObject(options)) throw badRequest('the body must be a JSON object');

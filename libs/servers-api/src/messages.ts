@@ -145,6 +145,12 @@ export interface Progress {
   readonly error?: string;
   /** With `error`: it concerns only a part, and the rest of the plan applies. */
   readonly isPartial?: boolean;
+  /** In a dry run: identifies the plan, for the option `planDigest`. Version 0.3.0 sends none. */
+  readonly planDigest?: string;
+  /** With `planDigest`, if the plan deletes or replaces data: what to ask the user. */
+  readonly question?: string;
+  /** With `error`: nothing was changed, because the plan is no longer the one of the option `planDigest`. This is the new one. */
+  readonly changedPlan?: { readonly text: string; readonly digest: string };
   readonly done?: true;
   /** With `done`, for a new backup. */
   readonly backup?: BackupSummary;

@@ -52,10 +52,16 @@ export function describeLaptopCommands(runningLab: () => VolumeLab): void {
       await expect(as('neighbour', `nestor volume snapshot ${volume}`)).rejects.toThrow('is a volume');
       expect(await as('neighbour', 'nestor volume list')).toBe('There are no replicated volumes.');
       await expect(as('member', `${rollback} </dev/null`)).rejects.toThrow('was not confirmed');
+      const staleBody = `${lab.servers.directory}/stale-plan.json`;
+      await lab.sh(`echo '{"snapshot":"good","planDigest":"stale"}' >${staleBody}`);
+      const stale = `kubectl create -f ${staleBody} --raw ${api}/namespaces/default/volumes/photos/rollback`;
+      expect(await as('member', stale)).toMatch(/"changedPlan":\{"text":"This returns default\/photos/);
       const withParameter = `${api}/namespaces/default/volumes/photos/snapshot?dryRun=All`;
       await expect(as('member', `kubectl create -f /dev/null --raw ${withParameter}`)).rejects.toThrow('no parameter');
       expect(await as('member', 'nestor volume snapshots photos')).not.toMatch(/before-rollback|manual/);
-      expect(await as('member', `${rollback} --yes`)).toContain('is rolled back');
+      const answer = `${lab.servers.directory}/answer`;
+      await lab.sh(`echo yes >${answer}`);
+      expect(await as('member', `${rollback} <${answer}`)).toContain('is rolled back');
 
       await lab.sh(`kubectl delete pvc photos; kubectl wait pv/${volume} --for delete --timeout 60s`);
       expect(await lab.sh('nestor volume list')).toMatch(/^default\/photos +deleted /m);

@@ -59,6 +59,12 @@ const mistakes: [name: string, file: string, right: string, wrong: string][] = [
     'asOf: now, lines }',
   ],
   ['leave does not name kept snapshots', `${server}/cluster/lifecycle/volume-facts.ts`, '...kept.map(', '...[].map('],
+  [
+    'a confirmation holds for any plan of its command',
+    'libs/plans/src/digest.ts',
+    'JSON.stringify(confirmed, toCanonical)',
+    'kind',
+  ],
   ['a pod starts on migrated files', 'libs/volumes/src/local-records.ts', 'formerClaims.includes(claim.uid)', 'false'],
 ];
 

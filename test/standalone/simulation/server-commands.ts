@@ -8,7 +8,7 @@ import {
   mayDeletePool,
   planLeave,
 } from '../../../apps/server/src/cluster/lifecycle/leave/plan';
-import { type DataItem } from '../../../apps/server/src/machine/outcome';
+import { type DataItem } from '../../../apps/server/src/cluster/lifecycle/data-item';
 import { planRecover } from '../../../apps/server/src/cluster/lifecycle/recover/plan';
 import { planRemove } from '../../../apps/server/src/cluster/lifecycle/remove/plan';
 import { chooseSource, planRepair } from '../../../apps/server/src/cluster/lifecycle/repair/plan';
@@ -16,6 +16,7 @@ import { planRestore } from '../../../apps/server/src/cluster/lifecycle/restore/
 import { type MemberFacts, type OwnStore, type Peer } from '../../../apps/server/src/cluster/lifecycle/store-facts';
 import { type VolumeFacts } from '../../../apps/server/src/cluster/lifecycle/volume-facts';
 import { type Cluster, type Host } from './cluster';
+import { requireNamed } from './questions';
 import { CLAIM, copyState, type State } from './state';
 import { type World } from './world';
 import { BrokenPromise, contains, type Write } from './writes';
@@ -43,14 +44,25 @@ export class ServerCommands {
 
   *recover(host: Host, isFromBackup: boolean): Generator<void> {
     const { world } = this;
-    const others = this.knownServers(host);
-    const peers = others.map((other) => {
-      const peer = this.ask(host, other);
-      return { ...peer, records: peer.lineage && other.saved };
-    });
     const self = this.identify(host);
-    const plan = planRecover({ self, isFromBackup, store: this.readStore(host), peers, records: host.saved });
-    if (plan.kind === 'refusal') return world.log(plan.message);
+    let others: Host[] = [];
+    let peers: Peer[] = [];
+    const { plan } =
+      (yield* world.questions.wait(() => {
+        others = this.knownServers(host);
+        peers = others.map((other) => {
+          const peer = this.ask(host, other);
+          return { ...peer, records: peer.lineage && other.saved };
+        });
+        return planRecover({
+          self: this.identify(host),
+          isFromBackup,
+          store: this.readStore(host),
+          peers,
+          records: host.saved,
+        });
+      })) ?? {};
+    if (plan === undefined) return;
     if (plan.kind === 'already-recovered') return host.powerOn();
     const old = host.cluster!;
     const committed = ({ replica }: Host): number => replica?.behind?.committed ?? -1;
@@ -88,15 +100,18 @@ export class ServerCommands {
 
   *repair(host: Host, from?: Host): Generator<void> {
     const { world } = this;
-    const known = this.knownServers(host);
-    const peers = (from ? [from] : known).map((other) => this.ask(host, other));
-    const facts = { self: this.identify(host), hasFrom: from !== undefined, peers };
-    const source = chooseSource(facts);
-    const cluster = source && world.host(source.name).cluster;
-    const members = cluster && this.listMembers(cluster);
-    const plan = planRepair({ ...facts, known, store: this.readStore(host), members, records: host.saved });
-    if (plan.kind === 'refusal') return world.log(plan.message);
+    const { plan } =
+      (yield* world.questions.wait(() => {
+        const known = this.knownServers(host);
+        const peers = (from ? [from] : known).map((other) => this.ask(host, other));
+        const facts = { self: this.identify(host), hasFrom: from !== undefined, peers };
+        const source = chooseSource(facts);
+        const members = source && this.listMembers(world.host(source.name).cluster!);
+        return planRepair({ ...facts, known, store: this.readStore(host), members, records: host.saved });
+      })) ?? {};
+    if (plan === undefined) return;
     if (plan.kind === 'keep-store') return host.powerOn();
+    const { cluster } = world.host(plan.source.name);
     const { state } = cluster!;
     state.members = state.members.filter((name) => name !== host.name);
     yield;
@@ -128,14 +143,12 @@ export class ServerCommands {
         cluster: hasMajority ? this.readVolumes(cluster) : 'no API',
       };
     };
-    let plan = planLeave(collect());
-    let named: readonly DataItem[] = plan.kind === 'leave' ? plan.deletes : [];
-    if (plan.kind === 'refusal' && plan.atStake !== undefined && followsAdvice) {
-      named = plan.atStake;
-      deleteVolumes = true;
-      plan = planLeave(collect());
-    }
-    if (plan.kind === 'refusal') return world.log(plan.message);
+    const first = planLeave(collect());
+    deleteVolumes = followsAdvice && first.kind === 'refusal' && first.atStake !== undefined;
+    const confirmed = yield* world.questions.wait(() => planLeave(collect()));
+    if (confirmed === undefined) return;
+    const { plan, shown } = confirmed;
+    requireNamed('the data of a leaving server', plan.data, shown.data);
     const cluster = host.cluster!;
     if (plan.departure === 'drain') {
       this.drain(cluster, host);
@@ -154,23 +167,28 @@ export class ServerCommands {
     }
     host.isServerRunning = false;
     yield;
-    this.clean(host, named, plan.deletes, mayDeletePool(plan, collect()));
+    this.clean(host, shown.data, plan.data, mayDeletePool(plan, collect()));
     world.count('departures');
   }
 
   remove(host: Host, target: Host): void {
     const cluster = host.cluster!;
-    const { claim } = cluster.state;
-    const plan = planRemove({
-      self: this.identify(host),
-      target: target.name,
-      members: this.listMembers(cluster),
-      localVolumes: claim?.node ? [{ name: claim.volume, node: claim.node, claim: CLAIM }] : [],
-      cluster: this.readVolumes(cluster),
+    const planner = () => {
+      if (!cluster.serves(host)) return undefined;
+      const { claim } = cluster.state;
+      return planRemove({
+        self: this.identify(host),
+        target: target.name,
+        members: this.listMembers(cluster),
+        localVolumes: claim?.node ? [{ name: claim.volume, node: claim.node, claim: CLAIM }] : [],
+        cluster: this.readVolumes(cluster),
+      });
+    };
+    this.world.questions.ask(planner, ({ plan, shown }) => {
+      requireNamed('the data that only a removed server has', plan.strands, shown.strands);
+      this.dropMember(cluster, target);
+      this.world.count('removals');
     });
-    if (plan.kind === 'refusal') return this.world.log(plan.message);
-    this.dropMember(cluster, target);
-    this.world.count('removals');
   }
 
   join(host: Host, cluster: Cluster): void {
@@ -187,7 +205,14 @@ export class ServerCommands {
     const { state, data } = this.backup!;
     const backup = { version, servers: state.members, volumes: [] };
     const machine = { name: target.name, isNameGiven: false, localVolumes: [], version };
-    const plan = planRestore({ ...machine, backup, author: state.members[0]!, gaps: [] });
+    const plan = planRestore({
+      ...machine,
+      backup,
+      savedAt: '',
+      address: target.address,
+      author: state.members[0]!,
+      gaps: [],
+    });
     if (plan.kind === 'refusal') return world.log(plan.message);
     const first = world.host(plan.name);
     for (const host of world.hosts) {

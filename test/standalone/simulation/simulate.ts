@@ -23,20 +23,25 @@ export class Simulation {
     this.administrator.servers.takeBackup(this.world.latest);
   }
 
-  async step({ action, on, choice, seconds }: Step): Promise<void> {
+  async step({ action, on, choice, seconds, isAnsweredLate = false }: Step): Promise<void> {
     const { world } = this;
     const hosts = world.select(on);
     world.log(`${action} on ${hosts.map(({ name }) => name).join()}`);
+    const answerEarlier = world.questions.takeOpen();
+    world.questions.isAway = isAnsweredLate;
     if (isCommand(action)) this.administrator.run(action, hosts[0], choice);
     else await world.inject(action, hosts, choice);
+    world.questions.isAway = false;
     world.quietRounds = 0;
     await world.pass(seconds);
     this.isGreen();
+    answerEarlier();
   }
 
   /** Repairs all hardware, and follows the status until it is green. */
   async finish(): Promise<void> {
     const { world, administrator } = this;
+    world.questions.takeOpen()();
     for (const event of ['mend', 'powerOn', 'free'] as const) await world.inject(event, world.hosts, 0);
     for (const host of world.hosts) host.fuse = Infinity;
     for (let attempt = 0; attempt < MAX_REMEDIES; attempt++) {

@@ -7,8 +7,10 @@ const SEQUENCES = isLong ? 8_000 * lengthFactor : 1_000;
 const MIN_EVENTS = isLong ? 80 * lengthFactor : 2;
 const EVENTS = [
   'adoptions',
+  'changed plans',
   'departures',
   'failovers',
+  'late confirmations',
   'migrations',
   'moves',
   'promotions',
@@ -53,6 +55,16 @@ it.each([
       { action: 'losePool', on: 'primary', choice: 7, seconds: 0 },
       { action: 'restoreClaim', on: 'standby', choice: 10, seconds: 15 },
       { action: 'damageStore', on: 'serving', choice: 6, seconds: 0 },
+    ],
+  },
+  {
+    name: 'deletes no snapshot that a leaving server has got after its plan',
+    event: 'changed plans',
+    seed: 1,
+    setup: { servers: 1, workers: 0, storageClass: 'replicated', standbys: 1, hasOtherVolumes: false },
+    steps: [
+      { action: 'leave', on: 'primary', choice: 3, seconds: 5, isAnsweredLate: true },
+      { action: 'snapshot', on: 'primary', choice: 0, seconds: 15 },
     ],
   },
 ] as const)('$name', async ({ event, ...sequence }) => {

@@ -57,6 +57,8 @@ export interface Step {
   readonly on: Role;
   /** Picks one of several options, modulo their count. */
   readonly choice: number;
+  /** The person answers the command's question only after the next step. */
+  readonly isAnsweredLate?: boolean;
   /** The time until the next step. */
   readonly seconds: (typeof pauses)[number];
 }
@@ -113,18 +115,21 @@ export function drawSequence(seed: number): Sequence {
     ...random.subset([...events, ...commands], 0.15),
   ];
   if (setup.storageClass === 'local-path') actions.push('migrate');
-  const steps = Array.from({ length: random.between(4, 12) }, () => ({
+  const drawn = Array.from({ length: random.between(4, 12) }, () => ({
     action: random.one(actions),
     on: random.one<Role>(['primary', 'primary', 'standby', 'others', 'serving', 'all', random.below(7)]),
     choice: random.below(12),
     seconds: random.one([...pauses, 0, 5, 15, 15, 50, 90] as const),
   }));
+  const lateShare = random.one([0, 0.5]);
+  const steps = drawn.map((step) => ({ ...step, isAnsweredLate: isCommand(step.action) && random.chance(lateShare) }));
   return { seed, setup, steps };
 }
 
 export function describeSequence({ seed, setup, steps }: Sequence): string {
   const lines = steps.map(
-    ({ action, on, choice, seconds }) => `  ${action} on ${on} (choice ${choice}), then ${seconds} s`,
+    ({ action, on, choice, seconds, isAnsweredLate }) =>
+      `  ${action} on ${on} (choice ${choice}${isAnsweredLate ? ', answered late' : ''}), then ${seconds} s`,
   );
   return [`seed ${seed}, ${JSON.stringify(setup)}`, ...lines].join('\n');
 }

@@ -3,6 +3,7 @@ import { lineageOf, newPersistentVolume, newReplicatedVolume, type VolumeSpec } 
 import { compareRecoveries } from '../../../apps/server/src/cluster/membership/lineage';
 import { Cluster, type Host } from './cluster';
 import { Machine } from './machine';
+import { Questions } from './questions';
 import { CLAIM, type State } from './state';
 import { type Fault, type Role, type Sequence, type Setup, type Step } from './steps';
 import { BrokenPromise, empty, missingIn, type Write } from './writes';
@@ -38,6 +39,7 @@ export class World {
   /** Rounds since a fault, or since a command has changed something. */
   quietRounds = 0;
   isWriting = true;
+  readonly questions = new Questions(this);
   private time = Date.UTC(2026, 2, 1);
   private readonly random: Random;
 

@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander';
 import { terminalDialog } from '#terminal';
-import { dataDir } from '../options/common-options';
+import { dataDir, withPlanOptions } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 
 const server = () => import('../../../server/index.js');
@@ -68,8 +68,7 @@ export function addNodeCommands(node: Command): void {
     .command('volumes', { hidden: true })
     .addOption(dataDir())
     .action(lazyCommand(async () => (await server()).sendWorkerVolumes.bind(undefined, terminalDialog)));
-  node
-    .command('reset')
+  withPlanOptions(node.command('reset'))
     .description('remove containers, networks, packet filter rules and files of stopped node agents from this machine')
     .option(
       '--data-dir <directory>',

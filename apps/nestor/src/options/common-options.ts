@@ -1,9 +1,14 @@
-import { Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { defaultDataDirectory } from '#cluster';
 
 /** `--output json`, for `OutputOptions`. */
 export function outputOption(...more: string[]): Option {
   return new Option('-o, --output <format>', 'format for programs, instead of text').choices(['json', ...more]);
+}
+
+/** Adds the flags of a command that runs through `runPlan`. */
+export function withPlanOptions(command: Command, dryRunHelp = 'only print the plan'): Command {
+  return command.option('--dry-run', dryRunHelp, false).option('--yes', 'do not ask for confirmation', false);
 }
 
 export const kubeconfigHelp = "the administrator's kubeconfig; default: the one in the data directory";

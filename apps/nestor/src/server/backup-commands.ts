@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { scaleTimeout } from '#machinery';
 import { terminalDialog } from '#terminal';
-import { outputOption } from '../options/common-options';
+import { outputOption, withPlanOptions } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 import { durationMs } from '../options/parsers';
 
@@ -47,7 +47,10 @@ export function addBackupCommands(
     .argument('<backup>', 'a file, or s3://bucket/prefix/name')
     .option('--key-file <file>', 'file with the key of an encrypted backup')
     .action(lazyCommand(async () => (await commands()).printBackup));
-  withS3Options(withRemoteOptions(backup.command('restore')))
+  withPlanOptions(
+    withS3Options(withRemoteOptions(backup.command('restore'))),
+    'check the backup, and only print what would be restored',
+  )
     .description("restore a namespace, a claim or a machine's volumes into the running cluster")
     .argument('<backup>', 'a file, or s3://bucket/prefix/name')
     .option('-n, --namespace <name>', 'restore this namespace, with the data of its claims')
@@ -56,7 +59,6 @@ export function addBackupCommands(
     .option('--as <name>', 'give the namespace or the claim another name')
     .option('--to-node <name>', 'put the volumes on this machine')
     .option('--overwrite', 'replace objects that exist; the previous volume of a claim is retained', false)
-    .option('--dry-run', 'check the backup, and only print what would be restored', false)
     .option('--key-file <file>', 'file with the key of an encrypted backup (default: backupKeyFile)')
     .addOption(dataDir())
     .action(lazyCommand(async () => (await commands()).restorePart));
@@ -73,10 +75,10 @@ export function addBackupCommands(
     .command('volumes', { hidden: true })
     .addOption(dataDir())
     .action(lazyCommand(async () => (await commands()).sendVolumes));
-  withS3Options(creating('restore', 'make this empty machine the first server of the cluster in a backup'))
+  const restore = creating('restore', 'make this empty machine the first server of the cluster in a backup');
+  withPlanOptions(withS3Options(restore), 'check the backup and this machine, and only print the plan')
     .argument('<backup>', 'a file, or s3://bucket/prefix/name')
     .option('--key-file <file>', 'file with the key of an encrypted backup')
-    .option('--dry-run', 'check the backup and this machine, and only print the plan', false)
     .action(lazyCommand(async () => (await import('./server-lifecycle.js')).lifecycle.restore));
   server
     .command('act', { hidden: true })

@@ -45,7 +45,7 @@ export async function showBackups(
     throw new UserError('the --s3 flags need a location: nestor server backup list s3://bucket/prefix');
   const servers = await findRemoteServers(options);
   if (servers && location !== undefined) throw new UserError('give either a location, or --context or --kubeconfig');
-  const remote = await servers?.list<BackupList>('backups');
+  const remote = await servers?.list<BackupList>('backups', undefined, terminalDialog.warn);
   for (const warning of remote?.warnings ?? []) console.error(`Note: ${warning}.`);
   const backups = remote?.items ?? (await backupsIn(options).list(location, options));
   if (options.output === 'json') return printJson(backups);
@@ -69,7 +69,11 @@ export async function restorePart(backup: string, options: Parameters<typeof res
   const servers = await findRemoteServers(options);
   if (servers === undefined) return restoreFromBackup(terminalDialog, backup, options);
   if (!options.dryRun) console.error(goesOn);
-  await servers.act(terminalDialog, { type: 'backups/restore', namespace: '', name: posix.basename(backup), options });
+  await servers.run(
+    terminalDialog,
+    { type: 'backups/restore', namespace: '', name: posix.basename(backup), options },
+    options,
+  );
 }
 
 /** `nestor server backup read`. */

@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 import { defaultServerRoot } from '#cluster';
+import { withPlanOptions } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 import { durationMs, integer } from '../options/parsers';
 import { addBackupCommands } from './backup-commands';
@@ -74,31 +75,26 @@ export function addServerCommands(root: Command): void {
     .option('--trust <address...>', 'addresses or networks that may reach all ports, such as a machine that will join')
     .option('--open <port...>', 'more public ports: 30080, 5353/udp, 30000-32767/tcp')
     .action(lazyCommand(async () => (await import('./server-firewall.js')).printFirewall));
-  command('leave', "evict this server's pods, take it out of the cluster, and delete its data")
+  withPlanOptions(command('leave', "evict this server's pods, take it out of the cluster, and delete its data"))
     .addOption(
       new Option('--timeout <duration>', 'time for the evictions').argParser(durationMs).default(300_000, '5m'),
     )
     .option('--delete-volumes', 'also delete local volumes, and replicated data that only this server may have', false)
     .option('--force', 'evict nothing, and clean this machine even if it is the last server or cannot leave', false)
-    .option('--dry-run', 'only print the plan', false)
     .action(lazyCommand(async () => (await lifecycle()).leave));
-  command('remove', 'take a lost server out of the cluster')
+  withPlanOptions(command('remove', 'take a lost server out of the cluster'))
     .argument('<name>', 'its name or address')
-    .option('--dry-run', 'only print the plan', false)
     .action(lazyCommand(async () => (await lifecycle()).remove));
   const maintaining = (name: string, description: string): Command =>
-    command(name, description)
+    withPlanOptions(command(name, description))
       .option('--address <ip>', 'the new IPv4 address of this machine')
       .option('--foreground', 'run the server in this process, instead of its systemd unit', false);
   maintaining('recover', 'make this server a cluster again, after most servers were lost')
     .option('--from-backup <backup>', 'if no store is intact: take the store from this backup, and keep the volumes')
-    .option('--yes', 'do not ask for confirmation', false)
-    .option('--dry-run', 'only print the plan', false)
     .action(lazyCommand(async () => (await lifecycle()).recover));
   maintaining('repair', 'rejoin with the volumes after damage to the store, a change of address, or a recovery')
     .option('--servers <name=ip,...>', 'the new addresses, if several servers have changed theirs')
     .option('--from <ip>', "replace the store, even an intact one, with a copy from that server's cluster")
-    .option('--dry-run', 'only print the plan', false)
     .action(lazyCommand(async () => (await lifecycle()).repair));
   command('run', "run this machine's server in the foreground, as its systemd unit does").action(
     lazyCommand(async () => (await import('../../../server/index.js')).runServer),

@@ -3,7 +3,7 @@ import { type AdministratorOptions } from '#cluster';
 import { errorMessage, hasReason, UserError } from '#machinery';
 import { type VolumeAction } from '#servers-api';
 import { terminalDialog } from '#terminal';
-import { dataDir, kubeconfigHelp, outputOption } from '../options/common-options';
+import { dataDir, kubeconfigHelp, outputOption, withPlanOptions } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 
 type Flags = AdministratorOptions & { readonly dryRun: boolean; readonly yes: boolean };
@@ -23,27 +23,26 @@ export function addVolumeCommands(volume: Command): void {
   const command = (name: string, description: string): Command =>
     volume.command(name).description(description).addOption(dataDir()).option('--kubeconfig <file>', kubeconfigHelp);
   const forClaim = (name: string, description: string): Command =>
-    command(name, description).argument('<claim>', 'namespace/name; without a namespace, in default');
+    command(name, description).argument(
+      '<claim>',
+      'namespace/name; without a namespace, in that of --context, or in default',
+    );
 
   command('list', 'print where the copies are, their age, and the data that has no claim')
     .option('--unclaimed', 'print only the data that has no claim, also as JSON', false)
     .addOption(outputOption())
     .action(lazyCommand(async () => (await import('./list.js')).printVolumes));
-  forClaim('promote', 'continue from a standby, without the last writes of a lost machine')
+  withPlanOptions(forClaim('promote', 'continue from a standby, without the last writes of a lost machine'))
     .option('--to <server>', 'default: the server with the youngest copy')
-    .option('--yes', 'do not ask for confirmation', false)
-    .option('--dry-run', 'only print what may be lost', false)
     .action(act('volumes/promote'));
-  forClaim('accept-loss', 'confirm that the writes which a failover has left behind are not needed').action(
-    act('volumes/accept-loss'),
-  );
+  withPlanOptions(
+    forClaim('accept-loss', 'confirm that the writes which a failover has left behind are not needed'),
+  ).action(act('volumes/accept-loss'));
   forClaim('snapshot', 'take a snapshot now, which stays until you delete it')
     .option('--as <name>', 'name of the snapshot (default: from the time)')
     .action(act('volumes/snapshot'));
-  forClaim('rollback', 'return a claim to a snapshot, and keep its present state as another')
+  withPlanOptions(forClaim('rollback', 'return a claim to a snapshot, and keep its present state as another'))
     .argument('<snapshot>', snapshotHelp)
-    .option('--yes', 'do not ask for confirmation', false)
-    .option('--dry-run', 'only print what would happen', false)
     .action(act('volumes/rollback'));
   forClaim('snapshots', 'print the hourly, daily and named snapshots, and those that were kept aside')
     .addOption(outputOption())
@@ -52,30 +51,25 @@ export function addVolumeCommands(volume: Command): void {
     .argument('<snapshot>', snapshotHelp)
     .requiredOption('--as <name>', 'name of the new claim, in the same namespace')
     .action(act('volumes/restore'));
-  forClaim('delete-snapshot', 'delete a named snapshot, or one that was kept aside')
+  withPlanOptions(forClaim('delete-snapshot', 'delete a named snapshot, or one that was kept aside'))
     .argument('<snapshot>', 'its name')
     .action(act('volumes/delete-snapshot'));
-  forClaim('migrate', 'move a claim that no pod uses from local-path to a replicated volume')
+  withPlanOptions(forClaim('migrate', 'move a claim that no pod uses from local-path to a replicated volume'))
     .option('--class <name>', 'the new StorageClass', 'replicated')
     .option('--size <quantity>', "the new size, which is enforced (default: the claim's)")
-    .option('--dry-run', 'only print what would be done', false)
     .action(async (claim: string, flags: Flags & { class: string }) =>
       (await volumes(flags)).migrate(claim, flags).catch(explainRefusal),
     );
-  const withPlan = (added: Command): Command =>
-    added
-      .option('--dry-run', 'only print what would be done', false)
-      .option('--yes', 'do not ask for confirmation', false);
-  withPlan(forClaim('undelete', 'bring back a deleted claim, with its data'))
+  withPlanOptions(forClaim('undelete', 'bring back a deleted claim, with its data'))
     .option('--volume <name>', 'which one, if several deleted claims had this name')
     .option('--as <claim>', 'another name for the claim; without a namespace, in the same one')
     .action(act('volumes/undelete'));
-  withPlan(command('adopt', 'give data on a disk its claim back, and keep the volume that this claim has now'))
+  withPlanOptions(command('adopt', 'give data on a disk its claim back, and keep the volume that this claim has now'))
     .argument('<volume>', 'as nestor status or nestor volume list prints it')
-    .option('--as <claim>', 'another claim: namespace/name; without a namespace, in default')
+    .option('--as <claim>', 'another claim, as namespace/name')
     .option('--size <quantity>', 'the size of the claim (default: the size that it had)')
     .action(async (name: string, flags: Flags) => (await volumes(flags)).adopt(name, flags).catch(explainRefusal));
-  withPlan(command('discard', 'delete data that has no claim, for good'))
+  withPlanOptions(command('discard', 'delete data that has no claim, for good'))
     .argument('<volume>', 'as nestor volume list prints it')
     .action(async (name: string, flags: Flags) => (await volumes(flags)).discard(name, flags).catch(explainRefusal));
 }

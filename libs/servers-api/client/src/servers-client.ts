@@ -5,46 +5,122 @@ import { type ClusterAccess, streamOptionsOf } from '#client';
 import { messageOfResponse } from '#client/streams';
 import { streamLines } from '#host';
 import { errorMessage, scaleTimeout, terminalText, UserError } from '#machinery';
+import { type PlanDialog, type PlanFlags, runPlan, willAsk } from '#plans';
 import { type Action, actionOptions, type Progress, serversApi } from '#servers-api';
 
 type Output = Record<'say' | 'warn', (text: string) => void>;
 
+/** What a dry run has reported. */
+type Preview = Pick<Progress, 'planDigest' | 'question'> & { readonly lines: readonly string[] };
+
 const SILENCE_MS = scaleTimeout(60_000);
+/** These read their answer from standard input also without a terminal. */
+const alwaysAsking: readonly Action['type'][] = ['volumes/rollback', 'volumes/promote', 'volumes/undelete'];
+/** A server of version 0.3.0 refuses a dry run of these. */
+const formerlyWithoutPlan: readonly Action['type'][] = ['volumes/delete-snapshot', 'volumes/accept-loss'];
 
 /** Calls the servers' API with the credentials of a kubeconfig. All methods fail with a UserError. */
 export class ServersClient {
   constructor(private readonly access: ClusterAccess) {}
 
-  /** A user who may not list the backups or volumes of the whole cluster gets those of `namespace`, by default the context's. */
-  async list<List>(resource: 'servers' | 'backups' | 'volumes', namespace = this.access.namespace): Promise<List> {
+  /**
+   * A user who may not list the backups or volumes of the whole cluster gets those of `namespace`, by default the context's.
+   * @param warn is told of that limit, so that the user does not take an empty list for the whole truth
+   */
+  async list<List>(
+    resource: 'servers' | 'backups' | 'volumes',
+    namespace = this.access.namespace ?? 'default',
+    warn?: (text: string) => void,
+  ): Promise<List> {
     let response = await this.send('', [resource]);
     if (response.statusCode === 403 && resource !== 'servers') {
       response.resume();
-      response = await this.send(namespace ?? 'default', [resource]);
+      response = await this.unlessRefused(await this.send(namespace, [resource]));
+      warn?.(
+        `Note: you may see only the ${resource} of the namespace ${namespace} since it was created or restored. An administrator sees all.`,
+      );
     }
     return json(await this.unlessRefused(response)) as Promise<List>;
   }
 
+  /** Runs an action as `runPlan` runs a command here. If there is a question, a dry run comes first, and the server applies only that plan. */
+  async run(dialog: Output & PlanDialog, action: Action, flags: PlanFlags): Promise<void> {
+    const options: readonly string[] = actionOptions[action.type];
+    const asksScripts = alwaysAsking.includes(action.type);
+    if (!options.includes('planDigest') || !willAsk(dialog, flags, { asksScripts })) {
+      await this.act(dialog, action);
+      return;
+    }
+    await runPlan(dialog, flags, {
+      collect: () => this.preview(dialog, action),
+      plan: ({ lines, planDigest, question }) => ({
+        kind: action.type,
+        lines,
+        // A server of version 0.3.0 sends no digest, and does not tell whether its plan needs a question.
+        question: planDigest === undefined ? 'Apply this plan?' : question,
+        asksScripts,
+      }),
+      apply: (_, { planDigest }) => this.act(dialog, { ...action, options: { ...action.options, planDigest } }),
+      isCheckedByServer: true,
+    });
+  }
+
   /** Prints the progress, and resolves with its last message. `options` may be all flags of a command: only the action's are sent. */
-  async act({ say, warn }: Output, { type, namespace, name, options }: Action): Promise<Progress> {
+  async act({ say, warn }: Output, action: Action): Promise<Progress> {
+    const last = await this.follow(action, await this.post(action), ({ text: line, warning }) => {
+      if (line !== undefined) say(terminalLines(line));
+      if (warning !== undefined) warn(terminalLines(warning));
+    });
+    if (last.error !== undefined) throw new UserError(terminalLines(last.error));
+    return last;
+  }
+
+  private async preview({ warn }: Output, action: Action): Promise<Preview> {
+    const response = await this.post({ ...action, options: { ...action.options, dryRun: true } });
+    if (response.statusCode === 400 && formerlyWithoutPlan.includes(action.type)) {
+      warn(`Note: the server cannot show a plan: ${terminalLines(messageOfResponse(await text(response)))}`);
+      return { lines: [`This runs ${action.type} for ${action.namespace}/${action.name}.`] };
+    }
+    const lines: string[] = [];
+    let offer: Progress = {};
+    const last = await this.follow(action, response, (progress) => {
+      if (progress.warning !== undefined) warn(terminalLines(progress.warning));
+      // Only the note that this was a dry run follows the digest.
+      if (progress.text !== undefined && offer.planDigest === undefined) lines.push(terminalLines(progress.text));
+      if (progress.planDigest !== undefined) offer = progress;
+    });
+    if (last.error !== undefined && !last.isPartial) throw new UserError(terminalLines(last.error));
+    if (last.error !== undefined) lines.push(terminalLines(last.error));
+    return { lines, planDigest: offer.planDigest, question: offer.question && terminalText(offer.question) };
+  }
+
+  private post({ type, namespace, name, options }: Action): Promise<IncomingMessage> {
     const [resource = '', subresource] = type.split('/');
-    const body = JSON.stringify(options, [...actionOptions[type]]);
-    const path = subresource === undefined ? [resource] : [resource, name, subresource];
-    const response = await this.unlessRefused(await this.send(namespace, path, body));
+    // For some actions, version 0.3.0 refuses even `dryRun: false`.
+    const body = JSON.stringify({ ...options, dryRun: options.dryRun || undefined }, [...actionOptions[type]]);
+    return this.send(namespace, subresource === undefined ? [resource] : [resource, name, subresource], body);
+  }
+
+  /** Resolves with the last message, which has `done` or `error`. */
+  private async follow(
+    { namespace }: Action,
+    response: IncomingMessage,
+    onProgress: (progress: Progress) => void,
+  ): Promise<Progress> {
+    await this.unlessRefused(response);
     let last: Progress = {};
     let reason = 'the server has closed it';
     try {
       for await (const line of streamLines(response)) {
         last = JSON.parse(line) as Progress;
-        if (last.text !== undefined) say(terminalLines(last.text));
-        if (last.warning !== undefined) warn(terminalLines(last.warning));
+        onProgress(last);
       }
     } catch (error) {
       reason = errorMessage(error);
     }
-    if (last.done) return last;
+    if (last.done || last.error !== undefined) return last;
     const lost = `the connection to ${this.access.server} was lost (${reason}). Unless its server has failed, the action goes on, and kubectl events -n ${namespace || 'kube-system'} will show its result`;
-    throw new UserError(terminalLines(last.error ?? lost));
+    throw new UserError(terminalLines(lost));
   }
 
   private async send(namespace: string, path: readonly string[], body?: string): Promise<IncomingMessage> {

@@ -1,8 +1,8 @@
 import { resources } from '#api';
 import { type KubernetesObject } from '#machinery';
-import { FakeCluster } from '#testing';
+import { FakeCluster, node } from '#testing';
 import { newPersistentVolume, newReplicatedVolume } from '#volumes/replicated';
-import { ClaimRestorer, type ClaimStep } from './claims';
+import { checkUnused, ClaimRestorer, type ClaimStep } from './claims';
 import { type Part, planObjects } from './plan';
 import { backupOf, boundPair, clientOf, namespaceOf, objectOf } from './restore.fixture';
 
@@ -94,6 +94,36 @@ describe('whose data a claim gets', () => {
     const cluster = new FakeCluster().add(blog, ...boundPair(db, 'pvc-db'), naming({ ...post, uid: 'new' }, 'Lost'));
     const saved = [blog, ...boundPair(post, 'pvc-post')];
     expect((await plan(cluster, saved, { claim: post, as: post }, overwrite)).summary).toEqual([expected]);
+  });
+
+  describe('a claim that is replaced', () => {
+    const saved = [shop, ...boundPair(db, 'pvc-db')];
+    const part = { claim: db, as: db };
+
+    function clusterWithPod(phase: string): FakeCluster {
+      const spec = { nodeName: 'host1', volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'db' } }] };
+      const user = objectOf('Pod', { namespace: 'shop', name: 'db-0' }, { spec, status: { phase } });
+      return new FakeCluster().add(...saved, node('host1').ready(), user);
+    }
+
+    it('is not in use by an ended pod, which the restore deletes', async () => {
+      expect(await checkUnused(clusterWithPod('Succeeded').client, db, undefined)).toHaveLength(1);
+      await expect(checkUnused(clusterWithPod('Running').client, db, undefined)).rejects.toThrow(
+        'kubectl -n shop delete pod db-0',
+      );
+    });
+
+    it('stays if it has taken the name since the plan', async () => {
+      const cluster = new FakeCluster().add(...saved);
+      const [step] = await planObjects(clientOf(cluster), backupOf(...saved), part, true);
+      const { restorer, steps } = await plan(cluster, saved, part, true);
+      cluster.edit(resources.persistentVolumeClaims, 'shop/db', ({ metadata }) => (metadata!.uid = 'later'));
+      const transfer = { ...steps[0]!.transfer!, into: undefined };
+      await expect(restorer.restore(step!, transfer, '', () => undefined)).rejects.toThrow(
+        'created anew since the plan',
+      );
+      expect(cluster.get(resources.persistentVolumeClaims, 'shop/db')).toBeDefined();
+    });
   });
 
   it("leaves claims that only name one of a machine's volumes out of its restore", async () => {

@@ -9,11 +9,12 @@ import {
   ignoring,
   isConditionTrue,
   keyOf,
-  objectKey,
   pollUntil,
   systemClock,
   UserError,
 } from '#machinery';
+import { type Deletion } from '#plans';
+import { isPodTerminal } from '#pods';
 import { type UnclaimedData } from '#servers-api';
 import { type ClusterVolume } from '#servers-api/operations';
 import { isVolumeOf, volumeAnnotations } from '#volumes';
@@ -28,6 +29,8 @@ import {
   reservedBytes,
   storageBytes,
 } from '#volumes/replicated';
+import { commandToStop, deletePodsAtOnce } from '../../volumes/objects/claim-users';
+import { listClaimUsers } from '../../volumes/objects/claims';
 import { checkPoolRoom } from '../../volumes/objects/cluster-volumes';
 import { readClaimFacts } from '../../volumes/unclaimed/read-claim-facts';
 import { findUnclaimedData } from '../../volumes/unclaimed/unclaimed-data';
@@ -51,7 +54,7 @@ export interface Transfer {
   readonly into?: ClusterVolume;
 }
 
-export type ClaimStep = Step & { readonly transfer?: Transfer };
+export type ClaimStep = Step & { readonly transfer?: Transfer; readonly deletes?: readonly Deletion[] };
 
 /** Restores the data of claims. It never changes files that exist: a claim that is replaced gets a new volume, and its old one is retained. */
 export class ClaimRestorer {
@@ -116,7 +119,8 @@ export class ClaimRestorer {
       : { machine: await this.machines.find(home), yielding: [] };
     const planned = withData({ volume, machine });
     const pods = stranded.map(
-      ({ metadata, spec }) => `; deletes the pod ${metadata?.name} on ${spec?.nodeName}, which cannot run`,
+      (pod) =>
+        `; deletes the pod ${pod.metadata?.name} on ${pod.spec?.nodeName}, which ${isPodTerminal(pod) ? 'has ended' : 'cannot run'}`,
     );
     const losses = yielding.map(
       ({ spec }) => `; needs the room of the deleted claim ${spec.claim}, and deletes its data for good`,
@@ -126,7 +130,16 @@ export class ClaimRestorer {
     const advice = later
       ? `; later data is retained, which nestor volume undelete ${later.claim} brings back instead`
       : '';
-    return { ...planned, note: [planned.note, ...pods, ...losses, advice].join('') };
+    const replaced = step.action === 'replace' ? current?.metadata?.name : undefined;
+    const deletes: Deletion[] = yielding.map(({ spec }) => ({
+      what: `the retained data of the deleted claim ${spec.claim}`,
+    }));
+    if (replaced !== undefined)
+      deletes.push({
+        what: `the present claim ${keyOf(step.manifest)}, whose data stays in its volume`,
+        wayBack: `nestor volume adopt ${replaced}`,
+      });
+    return { ...planned, deletes, note: [planned.note, ...pods, ...losses, advice].join('') };
   }
 
   /** The claim keeps its `volumeName`, so it gets no volume that its author could not get. */
@@ -278,6 +291,10 @@ export class ClaimRestorer {
     const [uid, old] = [current?.metadata?.uid, current?.spec?.volumeName];
     // A claim without a volume binds the restored one by itself.
     if (old === undefined || old === restoredVolume) return;
+    if (uid !== step.existing?.metadata?.uid)
+      throw new UserError(
+        `the claim ${claim.namespace}/${claim.name} has been created anew since the plan, so it was not replaced`,
+      );
     const volume = await readBoundVolume(this.client, current);
     const stranded = await checkUnused(
       this.client,
@@ -289,11 +306,8 @@ export class ClaimRestorer {
       say(`The previous data of ${claim.namespace}/${claim.name} stays in the PersistentVolume ${old}.`);
     }
     await ignoring(this.client.delete(resources.persistentVolumeClaims, claim, { preconditions: { uid } }), 'NotFound');
-    // No agent confirms their end. If they still run, they write to the retained volume.
-    for (const pod of stranded) {
-      const options = { gracePeriodSeconds: 0, preconditions: { uid: pod.metadata?.uid } };
-      await ignoring(this.client.delete(resources.pods, objectKey(pod), options), 'NotFound', 'Conflict');
-    }
+    // No agent confirms the end of a pod on a lost machine. If it still runs, it writes to the retained volume.
+    await deletePodsAtOnce(this.client, stranded);
     await this.waitFor(claim, 'is still being deleted', (found) => found?.metadata?.uid !== uid);
   }
 
@@ -325,7 +339,7 @@ export class ClaimRestorer {
 /**
  * Pods that are not scheduled, or whose machine was removed, do not keep a claim from being deleted.
  * @param volume the claim's current one
- * @returns the pods that have to be deleted with a replicated claim, because their node is not ready or the primary is lost
+ * @returns the pods that have to be deleted with the claim: those that have ended, and those of a replicated claim whose node is not ready or whose primary is lost
  * @throws UserError if another pod uses the claim
  */
 export async function checkUnused(
@@ -333,18 +347,18 @@ export async function checkUnused(
   { namespace, name }: ClaimName,
   volume: ClusterVolume | undefined,
 ): Promise<DeepReadonly<Pod>[]> {
-  const { items } = await client.list(resources.pods, { namespace, fieldSelector: 'spec.nodeName!=' });
+  const pods = await listClaimUsers(client, { namespace, name });
   const nodes = new Map((await client.list(resources.nodes)).items.map((node) => [node.metadata?.name, node]));
-  const users = items
-    .filter(({ spec }) => nodes.has(spec?.nodeName))
-    .filter(({ spec }) => spec?.volumes?.some((one) => one.persistentVolumeClaim?.claimName === name));
+  const users = pods.filter(({ spec }) => nodes.has(spec?.nodeName));
   const isReady = (node = ''): boolean => isConditionTrue(nodes.get(node)?.status, 'Ready');
   const object = (await listReplicatedVolumes(client)).find(({ metadata }) => metadata.name === volume?.name);
   const isLost = object && findVolumeProblems(object, isReady, systemClock.now())[0]?.reason === 'PrimaryLost';
-  const user = users.find(({ spec }) => object === undefined || (!isLost && isReady(spec?.nodeName)));
+  const user = users
+    .filter((pod) => !isPodTerminal(pod))
+    .find(({ spec }) => object === undefined || (!isLost && isReady(spec?.nodeName)));
   if (user === undefined) return users;
   throw new UserError(
-    `the pod ${user.metadata?.name} uses the claim ${namespace}/${name}; scale its workload to 0 or delete it, or restore a copy with --as`,
+    `the pod ${user.metadata?.name} uses the claim ${namespace}/${name}; restore a copy with --as, or first run: ${commandToStop(user)}`,
   );
 }
 

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { addAbortSignal, Readable } from 'node:stream';
 import { type AdministratorOptions } from '#cluster';
 import { countOf, isDns1123Label, isDns1123Subdomain, terminalText, UserError } from '#machinery';
+import { type PlanFlags } from '#plans';
 import { type Dialog, withInterruption } from '#terminal';
 import { backupAt, type LocationOptions, locationOptionsOf, readKey, withLocation } from '../open-location';
 import { readBackup } from '../read-backup';
@@ -11,7 +12,7 @@ import { type BackupReader } from './backup-contents';
 import { type Part } from './plan';
 import { restorePart } from './restore-part';
 
-interface RestorePartOptions extends Omit<LocationOptions, 'location'>, AdministratorOptions {
+interface RestorePartOptions extends Omit<LocationOptions, 'location'>, AdministratorOptions, PlanFlags {
   readonly keyFile?: string;
   readonly namespace?: string;
   readonly claim?: string;
@@ -19,14 +20,14 @@ interface RestorePartOptions extends Omit<LocationOptions, 'location'>, Administ
   readonly as?: string;
   readonly toNode?: string;
   readonly overwrite: boolean;
-  readonly dryRun: boolean;
 }
 
 /** All that the message does not name has been restored, or would be after a dry run. */
 export class PartialRestoreError extends UserError {}
 
 /** `nestor server backup restore`: restores the namespace, claim or machine that the options name into the running cluster. */
-export async function restoreFromBackup({ say }: Dialog, backup: string, options: RestorePartOptions): Promise<void> {
+export async function restoreFromBackup(dialog: Dialog, backup: string, options: RestorePartOptions): Promise<void> {
+  const { say } = dialog;
   const part = parsePart(options);
   const server = await readLocalServer(options.dataDir);
   const { url, location, name } = backupAt(backup);
@@ -42,11 +43,9 @@ export async function restoreFromBackup({ say }: Dialog, backup: string, options
     withLocation({ ...locationOptionsOf(server), ...options, location, signal }, (opened) => {
       const read: BackupReader = (use) =>
         readBackup(opened, name, key, (archive) => use(addAbortSignal(signal, Readable.from(archive))));
-      return restorePart(server, { ...options, part, read, signal, say });
+      return restorePart(server, { ...options, part, read, signal, dialog });
     }),
   );
-  if (actions.includes('keep') && !options.overwrite) say('Objects that exist are kept. --overwrite replaces them.');
-  if (options.dryRun) say('This was a dry run. Nothing was changed.');
   if (problems.length > 0)
     throw new PartialRestoreError(`not everything can be restored:\n  ${problems.map(terminalText).join('\n  ')}`);
   const changes = actions.filter((action) => action !== 'keep' && action !== 'skip');

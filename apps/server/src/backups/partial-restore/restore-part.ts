@@ -7,31 +7,32 @@ import { type AdministratorOptions, asAdministrator, toUserError } from '#cluste
 import { type UploadedImage } from '#images/pins';
 import { errorMessage, formatBytes, groupBy, ignoring, UserError } from '#machinery';
 import { removeDirectory, roomIn } from '#host';
+import { type PlanFlags, runPlan } from '#plans';
 import { type ClusterVolume } from '#servers-api/operations';
 import { stagingOf, unpack } from '#snapshot';
-import { alignColumns } from '#terminal';
+import { type Dialog } from '#terminal';
 import { listClusterVolumes } from '../../volumes/objects/cluster-volumes';
 import { restoreUploads } from '../uploaded-images';
 import { type LocalServer } from '../../machine/local-server';
 import { withClusterLock } from '../../machine/store-lock';
 import { checkClaimQuotas } from '../../volumes/objects/claim-quotas';
-import { type BackupReader, readContents } from './backup-contents';
+import { type BackupContents, type BackupReader, readContents } from './backup-contents';
 import { checkUnused, ClaimRestorer, type ClaimStep, type Transfer } from './claims';
 import { continueNamespace } from './continue-namespace';
+import { describeRestore } from './describe-restore';
 import { RestoreMachines } from './machines';
 import { CLAIMS, NAMESPACES, UPLOADED_IMAGES } from './object-rules';
 import { checkNamespace, describeObject, type Part, planObjects, type Step } from './plan';
 import { writeNamespace } from './team-limits';
 import { writeObjects } from './write-objects';
 
-export interface RestoreRequest extends Pick<AdministratorOptions, 'onBehalfOf'> {
+export interface RestoreRequest extends Pick<AdministratorOptions, 'onBehalfOf'>, PlanFlags {
   readonly read: BackupReader;
   readonly part: Part;
   /** The machine for the volumes, instead of their own. */
   readonly toNode?: string;
   readonly overwrite: boolean;
-  readonly dryRun: boolean;
-  readonly say: (line: string) => void;
+  readonly dialog: Dialog;
   readonly signal: AbortSignal;
 }
 
@@ -40,6 +41,14 @@ export interface RestoreResult {
   /** A message for each object that is not as in the backup. */
   readonly problems: readonly string[];
 }
+
+interface RestoreFacts {
+  readonly contents: BackupContents;
+  readonly claims: ClaimRestorer;
+  readonly steps: readonly ClaimStep[];
+}
+
+const unchanged = 'Nothing was changed.';
 
 /** Prints a plan, and restores a part of a backup into the running cluster. After an interruption, the same call completes it. */
 export async function restorePart(server: LocalServer, request: RestoreRequest): Promise<RestoreResult> {
@@ -67,31 +76,52 @@ async function restore(
   scratch: string,
   request: RestoreRequest,
 ): Promise<RestoreResult> {
-  const { read, part, say, signal } = request;
-  const { unpacked } = stagingOf(server.directory);
-  let advice = 'Nothing was changed.';
-  try {
+  const { read, part, signal } = request;
+  let contents: BackupContents | undefined;
+  let planned: readonly Step[] = [];
+  const collect = async (): Promise<RestoreFacts> => {
     const machines = new RestoreMachines(server, client, signal);
     await checkRequest(client, machines, await listClusterVolumes(server), request);
-    const contents = await readContents(read, scratch, 'namespace' in part ? part.namespace : undefined);
+    // Only the cluster can change while the question is open, and reading a backup can take hours.
+    contents ??= await readContents(read, scratch, 'namespace' in part ? part.namespace : undefined);
     const claims = new ClaimRestorer(client, machines, contents, await listClusterVolumes(server));
     const steps: ClaimStep[] = [];
     for (const step of await planObjects(client, contents, part, request.overwrite))
       steps.push(step.saved.resource === CLAIMS ? await claims.plan(step, part, request.toNode) : step);
-    const transfers = steps.flatMap(({ transfer }) => transfer ?? []);
-    if (request.toNode !== undefined && transfers.length === 0)
-      say('--to-node has no effect, because no data of a volume is restored.');
-    await checkRoom(server, transfers);
-    const newClaims = steps.flatMap(({ transfer, action, manifest }) =>
-      transfer && action !== 'fill' ? manifest : [],
+    await checkRoom(
+      server,
+      steps.flatMap(({ transfer }) => transfer ?? []),
     );
-    await checkClaimQuotas(client, newClaims);
-    say(alignColumns(steps.map((step) => [step.action, describeObject(step), step.note ?? ''])));
-    const actions = steps.map(({ action }) => action);
-    const problems = steps.flatMap((step) => (step.problem ? `${describeObject(step)}: ${step.problem}` : []));
-    if (request.dryRun) return { actions, problems };
+    await checkClaimQuotas(client, listNewClaims(steps));
+    planned = steps;
+    return { contents, claims, steps };
+  };
+  const failures = await runPlan(request.dialog, request, {
+    collect: () =>
+      collect().catch((cause: unknown) => {
+        throw withAdvice(cause, unchanged);
+      }),
+    plan: (facts) => describeRestore(facts.steps, facts.contents.createdAt, request),
+    apply: (_, facts) => writePart(server, client, facts, request),
+  });
+  const problems = planned.flatMap((step) => (step.problem ? `${describeObject(step)}: ${step.problem}` : []));
+  return { actions: planned.map(({ action }) => action), problems: [...problems, ...(failures ?? [])] };
+}
 
-    const trees = new Set(transfers.map(({ volume }) => volume.tree));
+/** @returns a message for each file or object that could not be written */
+async function writePart(
+  server: LocalServer,
+  client: ObjectClient,
+  { contents, claims, steps }: RestoreFacts,
+  request: RestoreRequest,
+): Promise<string[]> {
+  const { read, signal } = request;
+  const { say } = request.dialog;
+  const { unpacked } = stagingOf(server.directory);
+  const problems: string[] = [];
+  let advice = unchanged;
+  try {
+    const trees = new Set(steps.flatMap(({ transfer }) => transfer?.volume.tree ?? []));
     const images = steps.filter(({ saved, action }) => saved.resource === UPLOADED_IMAGES && action !== 'skip');
     const imageTree = `uploads/${images[0]?.saved.object.metadata?.namespace}`;
     if (images.length > 0) trees.add(imageTree);
@@ -103,7 +133,7 @@ async function restore(
     const namespace = steps.find(({ saved }) => saved.resource === NAMESPACES);
     if (namespace !== undefined) await continueNamespace(client, namespace, contents.createdAt);
     // The namespace may have got its quota only now, and no claim must be deleted whose successor would be refused.
-    await checkClaimQuotas(client, newClaims);
+    await checkClaimQuotas(client, listNewClaims(steps));
     for (const [index, step] of rest.entries()) {
       signal.throwIfAborted();
       if (step.transfer !== undefined)
@@ -117,10 +147,18 @@ async function restore(
     problems.push(...(await writeObjects(client, objects, signal)));
     for (const step of rest)
       if (step.transfer !== undefined && step.action === 'create') await claims.waitUntilBound(step);
-    return { actions, problems };
+    return problems;
   } catch (cause) {
-    throw new UserError(`${errorMessage(toUserError(cause))}\n${advice}`, { cause });
+    throw withAdvice(cause, advice);
   }
+}
+
+function listNewClaims(steps: readonly ClaimStep[]): Step['manifest'][] {
+  return steps.flatMap(({ transfer, action, manifest }) => (transfer && action !== 'fill' ? manifest : []));
+}
+
+function withAdvice(cause: unknown, advice: string): UserError {
+  return new UserError(`${errorMessage(toUserError(cause))}\n${advice}`, { cause });
 }
 
 /** Refuses what can be refused without the backup, which may take hours to read. Fails with a UserError. */

@@ -1,5 +1,13 @@
 import { type ObjectClient, type RawCall } from '#client';
-import { errorMessage, hasReason, ignoring, type KubernetesObject, pollUntil, systemClock } from '#machinery';
+import {
+  errorMessage,
+  hasReason,
+  ignoring,
+  type KubernetesObject,
+  pollUntil,
+  systemClock,
+  UserError,
+} from '#machinery';
 import { CLAIMS, isBoundClaim, NAMESPACES } from './object-rules';
 import { describeObject, type Step } from './plan';
 
@@ -79,7 +87,9 @@ async function write(client: ObjectClient, step: Step): Promise<KubernetesObject
     }
   }
   for (let attempt = 1; ; attempt++) {
-    const { resourceVersion, finalizers, ownerReferences } = (await send('GET', objectPath(step))).metadata ?? {};
+    const { uid, resourceVersion, finalizers, ownerReferences } = (await send('GET', objectPath(step))).metadata ?? {};
+    if (action === 'replace' && step.existing !== undefined && uid !== step.existing.metadata?.uid)
+      throw new UserError('it has been created anew since the plan, so it was not replaced');
     try {
       return await send('PUT', objectPath(step), {
         ...manifest,

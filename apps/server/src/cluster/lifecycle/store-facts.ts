@@ -1,7 +1,7 @@
 import { type ServerAddress } from '#cluster';
+import { type Refusal, refuse } from '#plans';
 import { type Lineage } from '#servers-api/operations';
 import { type PoolRecords } from '#volumes/replicated';
-import { type Refusal, refuse } from '../../machine/outcome';
 
 /** The end of a member's Raft log. */
 export interface LogPosition {

@@ -10,7 +10,7 @@ import {
   type ReplicatedVolume,
   type VolumePool,
 } from '#volumes/replicated';
-import { type DataItem } from '../../machine/outcome';
+import { type DataItem } from './data-item';
 
 /** What the API says about replicated volumes. */
 export interface VolumeFacts {

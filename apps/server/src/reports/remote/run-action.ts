@@ -3,17 +3,16 @@ import { json } from 'node:stream/consumers';
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type AdministratorOptions, asAdministrator } from '#cluster';
-import { errorMessage, formatKey, formatTime, systemClock, UserError } from '#machinery';
-import { type Action, type ActionOptions, type Caller, type Progress } from '#servers-api';
+import { errorMessage, formatKey, formatTime, systemClock } from '#machinery';
+import { digestPlan, formatPlan, PlanChangedError } from '#plans';
+import { type Action, type Caller, type Progress } from '#servers-api';
 import { type Dialog } from '#terminal';
 import { backupProblems } from '../../backups/backup-catalog';
 import { ClusterBackups } from '../../backups/cluster-backups';
-import { findClaim, findVolume } from '../../volumes/objects/claims';
+import { findClaim } from '../../volumes/objects/claims';
 import { VolumeCommands } from '../../volumes/commands/volume-commands';
 import { PartialRestoreError, restoreFromBackup } from '../../backups/partial-restore/restore-from-backup';
-import { readClaimFacts } from '../../volumes/unclaimed/read-claim-facts';
-import { findUnclaimedData } from '../../volumes/unclaimed/unclaimed-data';
-import { isOwnData } from './views';
+import { confine } from './confine';
 
 type Request = Action & Caller;
 
@@ -30,16 +29,14 @@ export async function runAction({ dataDir }: AdministratorOptions): Promise<void
   const dialog: Dialog = {
     say: (text) => send({ text }),
     warn: (warning) => send({ warning }),
-    // The caller has asked the user, after a dry run.
-    confirm: () => Promise.resolve(true),
+    // Nobody can answer here. The caller asks after a dry run, and sends the digest of the plan that was confirmed.
+    confirm: () => Promise.resolve(false),
+    offer: (planDigest, question) => send({ planDigest, question }),
   };
   send({});
   const heartbeat = setInterval(send, HEARTBEAT_MS, {});
   const cluster = { dataDir, onBehalfOf: request.user };
-  const result = await perform(dialog, cluster, request).catch((error: unknown) => ({
-    error: errorMessage(error),
-    isPartial: error instanceof PartialRestoreError,
-  }));
+  const result = await perform(dialog, cluster, request).catch(describeFailure);
   if (!request.options.dryRun)
     await asAdministrator({ dataDir }, (client) => recordResult(client, request, result)).catch((error: unknown) =>
       dialog.warn(`Note: cannot record the result in an event: ${errorMessage(error)}.`),
@@ -48,35 +45,22 @@ export async function runAction({ dataDir }: AdministratorOptions): Promise<void
   send(result);
 }
 
+function describeFailure(error: unknown): Progress {
+  const failure = { error: errorMessage(error), isPartial: error instanceof PartialRestoreError };
+  if (!(error instanceof PlanChangedError)) return failure;
+  return { ...failure, changedPlan: { text: formatPlan(error.plan), digest: digestPlan(error.plan) } };
+}
+
 async function perform(dialog: Dialog, cluster: AdministratorOptions, request: Request): Promise<Progress> {
   const { type, name, options } = request;
   if (type === 'backups') return { done: true, backup: await new ClusterBackups(dialog, cluster.dataDir).create() };
   if (type === 'backups/restore')
-    await restoreFromBackup(dialog, name, { overwrite: false, dryRun: false, ...options, ...cluster });
+    await restoreFromBackup(dialog, name, { overwrite: false, ...options, ...cluster, yes: true });
   else {
     const own = request.isClusterWide ? options : await asAdministrator(cluster, (client) => confine(client, request));
-    await new VolumeCommands(dialog, cluster).act(type, formatKey(request.namespace, name), own);
+    await new VolumeCommands(dialog, cluster).act(type, formatKey(request.namespace, name), { ...own, yes: true });
   }
   return { done: true };
-}
-
-/** The action runs with all rights. Returns options with which it can reach only the data of the caller's namespace, or throws. */
-async function confine(client: ObjectClient, { type, namespace, name, options }: Request): Promise<ActionOptions> {
-  // The commands take the name of a released volume in place of a claim.
-  if (await findVolume(client, name)) throw new UserError(`${name} is a volume; name its claim`);
-  if (type !== 'volumes/undelete') return options;
-  const { metadata } = await client.get(resources.namespaces, { namespace: '', name: namespace });
-  const scope = { namespace, since: Date.parse(metadata?.creationTimestamp ?? '') };
-  const claim = formatKey(namespace, name);
-  const volumes = findUnclaimedData(await readClaimFacts(client))
-    .filter(
-      (data) => isOwnData(data, scope) && (options.volume ? data.volume === options.volume : data.claim === claim),
-    )
-    .map(({ volume }) => volume);
-  if (volumes.length === 1) return { ...options, volume: volumes[0] };
-  if (volumes.length === 0)
-    throw new UserError(`no data of a deleted claim ${claim} is retained; see nestor volume list`);
-  throw new UserError(`several deleted claims had the name ${claim}; choose with --volume: ${volumes.join(', ')}`);
 }
 
 async function recordResult(client: ObjectClient, request: Request, { error, backup }: Progress): Promise<void> {

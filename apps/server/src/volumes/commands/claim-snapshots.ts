@@ -1,5 +1,4 @@
 import { resources } from '#api';
-import { type ObjectClient } from '#client';
 import { type AdministratorOptions, asAdministrator } from '#cluster';
 import {
   durationMs,
@@ -12,19 +11,13 @@ import {
   terminalText,
   UserError,
 } from '#machinery';
+import { digestPlan, type PlanFlags, runPlan, unlessRefused } from '#plans';
 import { type Snapshot } from '#servers-api';
 import { type Dialog } from '#terminal';
-import {
-  parseSnapshot,
-  replicated,
-  type ReplicatedVolume,
-  replicatedVolumes,
-  type SnapshotCopy,
-  snapshotCopies,
-  whyNoSnapshot,
-} from '#volumes/replicated';
+import { parseSnapshot, replicated, type ReplicatedVolume, snapshotCopies, whyNoSnapshot } from '#volumes/replicated';
 import { parseClaim, validName } from '../objects/claim-name';
-import { findClaim, findVolume, readClaim, waitUntil } from '../objects/claims';
+import { findClaim, findVolume, patchAsPlanned, readClaim, waitUntil } from '../objects/claims';
+import { findCopies, planDeleteSnapshot } from './delete-snapshot/plan';
 import { findSnapshot } from './rollback/plan';
 import { collectGroup, readVolume } from './volume-move';
 
@@ -57,7 +50,12 @@ export class ClaimSnapshots {
         const obstacle = isReady(primary) ? whyNoSnapshot(one, name) : `${primary} is not ready; see nestor status`;
         if (obstacle !== undefined) throw new UserError(`${one.spec.claim} cannot get a snapshot: ${obstacle}`);
       }
-      await addToSpec(client, volume, 'requests', name);
+      await patchAsPlanned(
+        client,
+        volume,
+        () => true,
+        ({ spec }) => ({ requests: withName(spec.requests, name) }),
+      );
       await waitUntil(WAIT_MS, async () => {
         const { spec, status } = (await findVolume(client, volume.metadata.name)) ?? volume;
         const { named = {}, error = 'see nestor status' } = status.copies[spec.primary] ?? {};
@@ -78,7 +76,8 @@ export class ClaimSnapshots {
   restore(name: string, wanted: string, newClaim: string): Promise<void> {
     return asAdministrator(this.cluster, async (client) => {
       const { claim, volume } = await readClaim(client, parseClaim(name, 'default'));
-      const [original, snapshot] = [objectKey(claim), requireSnapshot(volume, wanted)];
+      const original = objectKey(claim);
+      const snapshot = unlessRefused(findSnapshot(volume, wanted, systemClock.now()));
       const key = parseClaim(newClaim, original.namespace);
       if (key.namespace !== original.namespace)
         throw new UserError(`the new claim must be in the namespace ${original.namespace}`);
@@ -109,27 +108,30 @@ export class ClaimSnapshots {
   }
 
   /** Deletes a named snapshot, or one that was kept aside. */
-  delete(claim: string, name: string): Promise<void> {
-    return asAdministrator(this.cluster, async (client) => {
-      const volume = await readVolume(client, parseClaim(claim, 'default'));
-      const holdersIn = ({ status }: ReplicatedVolume): string[] =>
-        Object.entries(status.copies).flatMap(([node, { kept, named = {} }]) =>
-          kept?.includes(name) || Object.hasOwn(named, name) ? node : [],
-        );
-      if (holdersIn(volume).length === 0)
-        throw new UserError(
-          `${requireSnapshot(volume, name).name} is an hourly or daily snapshot, which expires by itself`,
-        );
-      await addToSpec(client, volume, 'discarded', name);
-      await waitUntil(WAIT_MS, async () => {
-        const latest = await findVolume(client, volume.metadata.name);
-        const holders = latest === undefined ? [] : holdersIn(latest);
-        return holders.length === 0
-          ? undefined
-          : `${holders.join(', ')} has not deleted the snapshot yet; it will when it responds`;
-      });
-      this.dialog.say(`Deleted ${name}.`);
-    });
+  delete(claim: string, name: string, flags: PlanFlags): Promise<void> {
+    return asAdministrator(this.cluster, (client) =>
+      runPlan(this.dialog, flags, {
+        collect: () => readVolume(client, parseClaim(claim, 'default')),
+        plan: (volume) => planDeleteSnapshot(volume, name, systemClock.now()),
+        apply: async (plan, volume) => {
+          const isAsPlanned = (current: ReplicatedVolume): boolean => {
+            const now = planDeleteSnapshot(current, name, systemClock.now());
+            return now.kind !== 'refusal' && digestPlan(now) === digestPlan(plan);
+          };
+          await patchAsPlanned(client, volume, isAsPlanned, ({ spec }) => ({
+            discarded: withName(spec.discarded, name),
+          }));
+          await waitUntil(WAIT_MS, async () => {
+            const latest = await findVolume(client, volume.metadata.name);
+            const holders = latest === undefined ? [] : findCopies(latest, name).map(({ node }) => node);
+            return holders.length === 0
+              ? undefined
+              : `${holders.join(', ')} has not deleted the snapshot yet; it will when it responds`;
+          });
+          this.dialog.say(`Deleted ${name}.`);
+        },
+      }),
+    );
   }
 }
 
@@ -144,26 +146,6 @@ export function listSnapshots(volume: ReplicatedVolume): Snapshot[] {
     .sort((a, b) => a.time.localeCompare(b.time));
 }
 
-/** Other commands and the controller change the same list, so the write is conditional. */
-function addToSpec(
-  client: ObjectClient,
-  volume: ReplicatedVolume,
-  list: 'requests' | 'discarded',
-  name: string,
-): Promise<void> {
-  return waitUntil(WAIT_MS, async () => {
-    const { metadata, spec } = await client.get(replicatedVolumes, objectKey(volume));
-    const patch = {
-      metadata: { resourceVersion: metadata.resourceVersion },
-      spec: { [list]: [...new Set(spec[list]).add(name)] },
-    };
-    const written = await ignoring(client.patch(replicatedVolumes, objectKey(volume), 'merge', patch), 'Conflict');
-    return written ? undefined : `the volume of ${spec.claim} keeps changing; try again`;
-  });
-}
-
-function requireSnapshot(volume: ReplicatedVolume, nameOrAge: string): SnapshotCopy {
-  const found = findSnapshot(volume, nameOrAge, systemClock.now());
-  if (found.kind === 'refusal') throw new UserError(found.message);
-  return found;
+function withName(names: readonly string[] | undefined, name: string): string[] {
+  return [...new Set(names).add(name)];
 }

@@ -1,47 +1,64 @@
-import { readCredentials } from '#cluster';
+import { resources } from '#api';
+import { type ObjectClient } from '#client';
+import { asAdministrator, readCredentials } from '#cluster';
 import { hasReason, UserError } from '#machinery';
+import { type PlanFlags } from '#plans';
 import { type ActionOptions, type Snapshot, type VolumeAction, type VolumeList } from '#servers-api';
 import { ServersClient } from '#servers-api/client';
+import { replicatedVolumes } from '#volumes/replicated';
 import { parseClaim } from '../objects/claim-name';
+import { findVolume } from '../objects/claims';
 import { ClaimSnapshots } from './claim-snapshots';
 import { VolumeOperations } from './volume-operations';
 
-type Flags = ActionOptions & { readonly yes?: boolean };
+/** What the commands need beyond the rights of a team's member. */
+const clusterWideRights = [
+  { verb: 'patch', group: replicatedVolumes.group, resource: replicatedVolumes.plural },
+  { verb: 'list', group: '', resource: 'persistentvolumes' },
+  { verb: 'list', group: '', resource: 'nodes' },
+];
 
 /**
- * All commands of `nestor volume`, for any user. Volumes belong to no namespace, so the API refuses a team's member at the first read.
+ * All commands of `nestor volume`, for any user. Volumes belong to no namespace, so a team's member may not read or change them.
  * A server then does the work for them, if its API offers the command.
  */
 export class VolumeCommands extends VolumeOperations {
   private readonly snapshots = new ClaimSnapshots(this.dialog, this.cluster);
 
-  act(type: VolumeAction, claim: string, flags: Flags): Promise<void> {
-    const { dialog, snapshots } = this;
-    const options = { dryRun: false, yes: false, snapshot: '', ...flags };
+  /** Chooses its way before it writes. A later 403, such as a quota's, is the command's result, and starts nothing on a server. */
+  async act(type: VolumeAction, claim: string, flags: ActionOptions & PlanFlags): Promise<void> {
+    if (this.isSelectedByKubeconfig() && !(await asAdministrator(this.cluster, mayChangeVolumes))) {
+      const { servers, namespace } = await this.connectToServers();
+      return servers.run(this.dialog, { type, ...parseClaim(claim, namespace), options: flags }, flags);
+    }
+    await this.requireOneMeaning(claim);
+    const { snapshots } = this;
+    const { snapshot = '', as } = flags;
     const actions: Record<VolumeAction, () => Promise<void>> = {
-      'volumes/snapshot': () => snapshots.take(claim, options.as),
-      'volumes/delete-snapshot': () => snapshots.delete(claim, options.snapshot),
-      'volumes/restore': () => snapshots.restore(claim, options.snapshot, options.as ?? ''),
-      'volumes/rollback': () => this.rollBack(claim, options.snapshot, options),
-      'volumes/promote': () => this.promote(claim, options),
-      'volumes/accept-loss': () => this.acceptLoss(claim),
-      'volumes/undelete': () => this.undelete(claim, options),
+      'volumes/snapshot': () => snapshots.take(claim, as),
+      'volumes/delete-snapshot': () => snapshots.delete(claim, snapshot, flags),
+      'volumes/restore': () => snapshots.restore(claim, snapshot, as ?? ''),
+      'volumes/rollback': () => this.rollBack(claim, snapshot, flags),
+      'volumes/promote': () => this.promote(claim, flags),
+      'volumes/accept-loss': () => this.acceptLoss(claim, flags),
+      'volumes/undelete': () => this.undelete(claim, flags),
     };
-    return this.orOnServer(actions[type](), async (servers, namespace) => {
-      const action = { type, ...parseClaim(claim, namespace), options };
-      // Commands without a plan have no `--yes`.
-      if (flags.yes === false && !flags.dryRun) {
-        await servers.act(dialog, { ...action, options: { ...options, dryRun: true } });
-        if (!(await dialog.confirm('Apply this plan?')))
-          throw new UserError('the plan was not confirmed; type yes, or add --yes. Nothing was changed');
-      }
-      await servers.act(dialog, action);
-    });
+    return actions[type]();
+  }
+
+  override async migrate(...[claim, options]: Parameters<VolumeOperations['migrate']>): Promise<void> {
+    await this.requireOneMeaning(claim);
+    return super.migrate(claim, options);
+  }
+
+  override async adopt(...[volume, options]: Parameters<VolumeOperations['adopt']>): Promise<void> {
+    if (options.as !== undefined) await this.requireOneMeaning(options.as);
+    return super.adopt(volume, options);
   }
 
   override list(): ReturnType<VolumeOperations['list']> {
-    return this.orOnServer(super.list(), async (servers) => {
-      const { items, unclaimed } = await servers.list<VolumeList>('volumes');
+    return this.orReadOnServer(super.list(), async (servers, namespace) => {
+      const { items, unclaimed } = await servers.list<VolumeList>('volumes', namespace, this.dialog.warn);
       const volumes = items
         .filter(({ kind }) => kind === 'replicated')
         .map((volume) => ({ ...volume, kept: volume.snapshots.filter(({ kind }) => kind === 'kept').length }));
@@ -50,7 +67,8 @@ export class VolumeCommands extends VolumeOperations {
   }
 
   listSnapshots(claim: string): Promise<Snapshot[]> {
-    return this.orOnServer(this.snapshots.list(claim), async (servers, defaultNamespace) => {
+    const direct = this.requireOneMeaning(claim).then(() => this.snapshots.list(claim));
+    return this.orReadOnServer(direct, async (servers, defaultNamespace) => {
       const { namespace, name } = parseClaim(claim, defaultNamespace);
       const { items } = await servers.list<VolumeList>('volumes', namespace);
       const volume = items.find((one) => one.claim === `${namespace}/${name}` && one.kind === 'replicated');
@@ -59,15 +77,49 @@ export class VolumeCommands extends VolumeOperations {
     });
   }
 
-  private orOnServer<Result>(
+  /**
+   * A name without a namespace means the context's namespace. For an administrator, version 0.3.0 took `default` instead, and a
+   * script from that time must not reach another claim now.
+   * @throws UserError if the two differ
+   */
+  private async requireOneMeaning(claim: string): Promise<void> {
+    if (claim.includes('/') || !this.isSelectedByKubeconfig()) return;
+    const { namespace } = await this.connectToServers();
+    if (namespace === 'default') return;
+    const { name } = parseClaim(claim, namespace);
+    // A volume without a claim goes by its own name, which has no namespace.
+    if ((await asAdministrator(this.cluster, (client) => findVolume(client, name)))?.spec.isReleased) return;
+    throw new UserError(
+      `${name} can mean ${namespace}/${name}, in the namespace of your context, or default/${name}, as in earlier versions; write one of the two. Nothing was changed`,
+    );
+  }
+
+  private orReadOnServer<Result>(
     direct: Promise<Result>,
     ask: (servers: ServersClient, namespace: string) => Promise<Result>,
   ): Promise<Result> {
-    const { cluster } = this;
     return direct.catch(async (error: unknown) => {
-      if (!hasReason(error, 'Forbidden') || (cluster.kubeconfig ?? cluster.context) === undefined) throw error;
-      const access = await readCredentials(cluster);
-      return ask(new ServersClient(access), access.namespace ?? 'default');
+      if (!hasReason(error, 'Forbidden') || !this.isSelectedByKubeconfig()) throw error;
+      const { servers, namespace } = await this.connectToServers();
+      return ask(servers, namespace);
     });
   }
+
+  /** Otherwise the command has the administrator's credentials from the data directory. */
+  private isSelectedByKubeconfig(): boolean {
+    return (this.cluster.kubeconfig ?? this.cluster.context) !== undefined;
+  }
+
+  private async connectToServers(): Promise<{ servers: ServersClient; namespace: string }> {
+    const access = await readCredentials(this.cluster);
+    return { servers: new ServersClient(access), namespace: access.namespace || 'default' };
+  }
+}
+
+async function mayChangeVolumes(client: ObjectClient): Promise<boolean> {
+  for (const resourceAttributes of clusterWideRights) {
+    const { status } = await client.create(resources.selfSubjectAccessReviews, { spec: { resourceAttributes } });
+    if (!status?.allowed) return false;
+  }
+  return true;
 }

@@ -1,19 +1,19 @@
 import { randomUUID } from 'node:crypto';
 import { type ObjectClient } from '#client';
-import {
-  controllerOf,
-  ignoring,
-  jsonEquals,
-  type ObjectKey,
-  objectKey,
-  parseKey,
-  systemClock,
-  UserError,
-} from '#machinery';
+import { controllerOf, jsonEquals, type ObjectKey, parseKey, systemClock, UserError } from '#machinery';
+import { type Plan } from '#plans';
 import { isPodTerminal } from '#pods';
-import { missingSnapshots, type Move, type ReplicatedVolume, replicatedVolumes } from '#volumes/replicated';
+import { missingSnapshots, type Move, type ReplicatedVolume } from '#volumes/replicated';
 import { listReplicatedVolumes } from '../objects/list-objects';
-import { findClaim, findVolume, listClaimUsers, readClaim, readReadiness, waitUntil } from '../objects/claims';
+import {
+  findClaim,
+  findVolume,
+  listClaimUsers,
+  patchAsPlanned,
+  readClaim,
+  readReadiness,
+  waitUntil,
+} from '../objects/claims';
 
 // Promotions and rollbacks collect the same facts, and both are applied as a request to the volume controller.
 
@@ -27,10 +27,8 @@ export interface GroupFacts {
   readonly now: number;
 }
 
-export interface MovePlan {
+export interface MovePlan extends Plan {
   readonly move: Omit<Move, 'id'>;
-  /** What the person confirms. */
-  readonly lines: readonly string[];
 }
 
 /** Includes the election of another controller, if a lost machine had the leader. */
@@ -68,19 +66,25 @@ export async function collectGroup(client: ObjectClient, key: ObjectKey): Promis
   };
 }
 
+/** What the plan of a move relies on: the same volumes, in the same generations, without a new request from another person. */
+export function identifyGroup(group: readonly ReplicatedVolume[]): unknown[] {
+  return group.map(({ metadata, spec: { generation, primary, move } }) => {
+    // The controller's own moves give way to a person's request.
+    const request = move?.isForced || move?.snapshots ? move.id : undefined;
+    return { name: metadata.name, uid: metadata.uid, generation, primary, request };
+  });
+}
+
 /**
  * Requests the move of one volume, to which the controller adds its group, and waits for it.
  * @throws UserError
  */
 export async function applyMove(client: ObjectClient, { volume, group }: GroupFacts, plan: MovePlan): Promise<void> {
-  const { claim, generation, primary } = volume.spec;
+  const { claim, primary } = volume.spec;
   const move: Move = { ...plan.move, id: randomUUID() };
-  const patch = [
-    { op: 'test', path: '/spec/generation', value: generation },
-    { op: 'add', path: '/spec/move', value: move },
-  ];
-  if (!(await ignoring(client.patch(replicatedVolumes, objectKey(volume), 'json', patch), 'Invalid')))
-    throw new UserError(`${claim} has moved meanwhile; see nestor volume list`);
+  const isAsPlanned = (current: ReplicatedVolume): boolean =>
+    jsonEquals(identifyGroup([current]), identifyGroup([volume]));
+  await patchAsPlanned(client, volume, isAsPlanned, () => ({ move }));
   await waitUntil(SWITCH_MS, async () => {
     const before = new Map(group.map(({ metadata, spec }) => [metadata.name, spec.generation]));
     const volumes = (await listReplicatedVolumes(client)).filter(({ metadata }) => before.has(metadata.name));

@@ -1,4 +1,4 @@
-import { type PersistentVolumeClaim, type Pod, resources } from '#api';
+import { type Node, type PersistentVolumeClaim, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
   type DeepReadonly,
@@ -20,7 +20,7 @@ import {
   requestAnnotation,
   volumeAnnotations,
 } from '#volumes';
-import { type ReplicatedVolume, replicatedVolumes, wellFormed } from '#volumes/replicated';
+import { type ReplicatedVolume, replicatedVolumes, type VolumeSpec, wellFormed } from '#volumes/replicated';
 import { readBoundVolume } from './bound-volumes';
 
 export type Claim = DeepReadonly<PersistentVolumeClaim>;
@@ -80,6 +80,42 @@ export async function retainVolume(client: ObjectClient, name: string): Promise<
   await client.patch(resources.persistentVolumes, { namespace: '', name }, 'merge', retain);
 }
 
+/** The error of a command whose condition for a write has failed, before it has changed anything. */
+export function changedMeanwhile(what: string): UserError {
+  return new UserError(`${what} meanwhile; see nestor volume list, and run the command again. Nothing was changed`);
+}
+
+/**
+ * Replaces fields of a volume's spec, if it is still the same object and `isAsPlanned` holds for the version that is patched.
+ * Machines report their status every few seconds, so a conflict alone is no reason to give up.
+ * @throws UserError
+ */
+export function patchAsPlanned(
+  client: ObjectClient,
+  planned: ReplicatedVolume,
+  isAsPlanned: (current: ReplicatedVolume) => boolean | Promise<boolean>,
+  change: (current: ReplicatedVolume) => Partial<VolumeSpec>,
+): Promise<void> {
+  const { name, uid } = planned.metadata;
+  return waitUntil(WAIT_MS, async () => {
+    const current = await findVolume(client, name);
+    if (current === undefined || current.metadata.uid !== uid || !(await isAsPlanned(current)))
+      throw changedMeanwhile(`the volume of ${planned.spec.claim} has changed`);
+    // A merge patch would mix a new `move` with the fields of the present one.
+    const fields = Object.entries<unknown>(change(current)).map(([field, value]) => ({
+      op: value === undefined ? 'remove' : 'add',
+      path: `/spec/${field}`,
+      value,
+    }));
+    const patch = [
+      { op: 'replace', path: '/metadata/resourceVersion', value: current.metadata.resourceVersion },
+      ...fields,
+    ];
+    const written = await ignoring(client.patch(replicatedVolumes, objectKey(planned), 'json', patch), 'Conflict');
+    return written ? undefined : `the volume of ${planned.spec.claim} keeps changing; try again`;
+  });
+}
+
 /** Resolves when the claim with this UID is gone. Fails with a UserError. */
 export async function deleteClaim(client: ObjectClient, key: ObjectKey, uid: string): Promise<void> {
   await ignoring(client.delete(resources.persistentVolumeClaims, key, { preconditions: { uid } }), 'NotFound');
@@ -118,16 +154,25 @@ export function createBoundClaim(client: ObjectClient, claim: Claim): Promise<vo
   });
 }
 
-/** Asks a node agent to change a local volume, and returns the node's records afterwards. Fails with a UserError. */
+/**
+ * Asks a node agent to change a local volume, and returns the node's records afterwards. Fails with a UserError.
+ * @param check may throw. The request is written only if the Node has not changed since before its call
+ */
 export async function askNode(
   client: ObjectClient,
   name: string,
   request: LocalRequest,
   volume: string,
+  check?: () => Promise<void>,
 ): Promise<LocalRecords> {
   const [key, annotation] = [{ namespace: '', name }, requestAnnotation(request, volume)];
-  let node = await client.patch(resources.nodes, key, 'merge', {
-    metadata: { annotations: { [annotation]: 'requested' } },
+  let node: DeepReadonly<Node> = {};
+  await waitUntil(WAIT_MS, async () => {
+    const resourceVersion = check && (await client.get(resources.nodes, key)).metadata?.resourceVersion;
+    await check?.();
+    const patch = { metadata: { resourceVersion, annotations: { [annotation]: 'requested' } } };
+    const written = await ignoring(client.patch(resources.nodes, key, 'merge', patch), 'Conflict');
+    return written ? undefined : `the Node ${name} keeps changing; try again`;
   });
   await waitUntil(WAIT_MS, async () => {
     node = await client.get(resources.nodes, key);

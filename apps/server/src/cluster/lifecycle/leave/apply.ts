@@ -13,6 +13,7 @@ import {
 import { UploadsClient } from '#images/uploads';
 import { errorMessage, UserError } from '#machinery';
 import { runProgram } from '#host';
+import { formatList, runPlan, unlessRefused } from '#plans';
 import { operations } from '#servers-api/operations';
 import { type Dialog, withInterruption } from '#terminal';
 import { askServer } from '../../../machine/supervisor-client';
@@ -20,8 +21,8 @@ import { drain } from '../../membership/drain';
 import { LEAVE_MS } from '../../membership/protocol';
 import { hasPool, removePool } from '../../../volumes/pool/pool-files';
 import { waitUntil } from '../../../volumes/objects/claims';
-import { dryRunNote, formatList, quorumNote } from '../dialog';
-import { describeItem, unlessRefused } from '../../../machine/outcome';
+import { describeItem } from '../data-item';
+import { quorumNote } from '../quorum-note';
 import { hasLeftovers, removeIncompleteServer, removeServer, withSetupLock } from '../setup/removal';
 import { collectData, collectLeave, collectLeftovers, type LeaveOptions, listDirectories } from './collect';
 import {
@@ -31,6 +32,7 @@ import {
   type LeaveFacts,
   type LeavePlan,
   mayDeletePool,
+  planCleanup,
   planLeave,
 } from './plan';
 
@@ -38,17 +40,27 @@ type WaitFor = (findObstacle: (plan: LeavePlan, facts: LeaveFacts) => string | u
 
 /** Takes this server out of its cluster, and removes its pods and data from the machine. */
 export async function leaveCluster(dialog: Dialog, options: LeaveOptions): Promise<void> {
-  const { say } = dialog;
   const directory = serverDirectory(options.dataDir);
   if (process.getuid?.() === 0 && !existsSync(directory.serverFile) && (await hasLeftovers(directory)))
     return cleanUp(dialog, directory, options);
   if (process.getuid?.() === 0 && !existsSync(directory.serverFile) && hasPool(directory))
     return removeKeptPool(dialog, directory, options);
-  const facts = await collectLeave(directory, options);
+  return runPlan(dialog, options, {
+    collect: () => collectLeave(directory, options),
+    plan: planLeave,
+    apply: (plan, facts) => leave(dialog, directory, options, plan, facts),
+  });
+}
+
+async function leave(
+  dialog: Dialog,
+  directory: ServerDirectory,
+  options: LeaveOptions,
+  plan: LeavePlan,
+  facts: LeaveFacts,
+): Promise<void> {
+  const { say } = dialog;
   const { name } = facts.self;
-  const plan = unlessRefused(planLeave(facts));
-  say(describePlan(facts, plan));
-  if (options.dryRun) return say(dryRunNote);
   const remaining = await withInterruption(async (signal) => {
     const waitFor: WaitFor = (findObstacle) =>
       waitUntil(options.timeout, async () => {
@@ -80,7 +92,7 @@ export async function leaveCluster(dialog: Dialog, options: LeaveOptions): Promi
       `${name} has new data; run the command again.${formatList('Since the plan, it got', appeared)}`,
     );
   if (remaining === undefined) await rescueStoreBackups(dialog, directory);
-  const named = plan.deletes.map(({ volume }) => basename(volume));
+  const named = plan.data.map(({ volume }) => basename(volume));
   const isPoolSpare = async (): Promise<boolean> =>
     mayDeletePool(plan, await collectData(directory, { ...facts, isRunning: false }));
   await removeServer(dialog, directory, named, isPoolSpare);
@@ -94,51 +106,31 @@ export async function leaveCluster(dialog: Dialog, options: LeaveOptions): Promi
   say(`${name} is no longer a server. ${remaining === undefined ? ifUnknown : quorumNote(remaining)}`);
 }
 
-function describePlan({ self, isLast }: LeaveFacts, plan: LeavePlan): string {
-  const steps = {
-    drain: `evicts the pods of ${self.name}, takes it out of the cluster, and cleans its machine`,
-    resign: `takes ${self.name} out of the cluster without evictions, and cleans its machine`,
-    none: isLast ? 'deletes the cluster' : `cleans the machine of ${self.name}`,
-  };
-  const obstacle = plan.obstacle === undefined ? '' : ` It cannot leave the store: ${plan.obstacle}.`;
-  const own = "this machine's store, keys, pods and images, and its database of logs and dashboard";
-  return (
-    `This ${steps[plan.departure]}.${obstacle}` +
-    formatList('What is deleted', [own, ...plan.deletes.map(describeItem)]) +
-    formatList('What is kept', plan.keeps) +
-    formatList('What is not known', plan.unknown)
-  );
-}
-
 /** After a command that was killed while it created or removed a server. */
-async function cleanUp(dialog: Dialog, directory: ServerDirectory, options: LeaveOptions): Promise<void> {
-  const plan = options.deleteVolumes ? unlessRefused(planLeave(await collectLeftovers(directory, options))) : undefined;
-  const losses = [
-    plan?.deletes.map(describeItem) ?? [],
-    plan?.deletesUnreadPool ? 'the pool of replicated volumes' : [],
-  ].flat();
-  dialog.say(
-    `This cleans up after an interrupted command in ${directory.root}.${formatList('What is deleted', losses)}`,
-  );
-  if (options.dryRun) return dialog.say(dryRunNote);
-  const selection = plan && 'all';
-  await withSetupLock(directory, () => removeIncompleteServer(dialog, directory, selection));
-  dialog.say('This machine is no server.');
+function cleanUp(dialog: Dialog, directory: ServerDirectory, options: LeaveOptions): Promise<void> {
+  const line = `This cleans up after an interrupted command in ${directory.root}.`;
+  return runPlan(dialog, options, {
+    collect: async () => (options.deleteVolumes ? collectLeftovers(directory, options) : undefined),
+    plan: (facts) => planCleanup(line, facts && unlessRefused(planLeave(facts))),
+    apply: async () => {
+      const selection = options.deleteVolumes ? 'all' : undefined;
+      await withSetupLock(directory, () => removeIncompleteServer(dialog, directory, selection));
+      dialog.say('This machine is no server.');
+    },
+  });
 }
 
 /** For the pool that an earlier command has kept. The machine cannot join a cluster while it has that. */
-async function removeKeptPool({ say }: Dialog, directory: ServerDirectory, options: LeaveOptions): Promise<void> {
-  const facts = {
-    ...(await collectLeftovers(directory, options)),
-    localVolumes: [],
-    heldVolumes: [],
-    deletedVolumes: [],
-  };
-  const { deletes } = unlessRefused(planLeave(facts));
-  say(`This deletes the pool that this machine has kept.${formatList('What is deleted', deletes.map(describeItem))}`);
-  if (options.dryRun) return say(dryRunNote);
-  await withSetupLock(directory, () => removePool(directory));
-  say('This machine is no server.');
+function removeKeptPool(dialog: Dialog, directory: ServerDirectory, options: LeaveOptions): Promise<void> {
+  const onlyPool = { localVolumes: [], heldVolumes: [], deletedVolumes: [] };
+  return runPlan(dialog, options, {
+    collect: async () => ({ ...(await collectLeftovers(directory, options)), ...onlyPool }),
+    plan: (facts) => planCleanup('This deletes the pool that this machine has kept.', unlessRefused(planLeave(facts))),
+    apply: async () => {
+      await withSetupLock(directory, () => removePool(directory));
+      dialog.say('This machine is no server.');
+    },
+  });
 }
 
 /** No working cluster is known to remain, so the backups in the data directory may be the only ones. */

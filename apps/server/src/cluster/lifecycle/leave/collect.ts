@@ -19,6 +19,7 @@ export interface LeaveOptions {
   readonly force: boolean;
   readonly deleteVolumes: boolean;
   readonly dryRun: boolean;
+  readonly yes?: boolean;
   /** For each wait, in milliseconds: for evictions, for moves of volumes, and for new standbys. */
   readonly timeout: number;
 }

@@ -1,6 +1,6 @@
 import { type CopyStatus } from '#volumes/replicated';
 import { cluster, latest, members, older, record, server } from '../facts.fixture';
-import { describeItem } from '../../../machine/outcome';
+import { describeItem } from '../data-item';
 import {
   findDrainObstacle,
   findMissingStandby,
@@ -79,7 +79,7 @@ describe('planLeave', () => {
     ['cleans a removed standby whose primary works', { ...asStandby(), ...removed }, 'none'],
     ['cleans an empty machine without a cluster with --force', { records: {}, members: 'down', force: true }, 'none'],
   ])('%s', (_, change, departure) => {
-    expect(plan(change)).toMatchObject({ kind: 'leave', departure, deletes: [] });
+    expect(plan(change)).toMatchObject({ kind: 'leave', departure, data: [] });
   });
 
   it.each<[string, Change, LeaveRefusal['reason']]>([
@@ -130,7 +130,7 @@ describe('planLeave', () => {
     const { atStake = [], message } = plan(change) as LeaveRefusal;
     expect(atStake.map(({ kind }) => kind).join(' ')).toBe(kinds);
     for (const item of atStake) expect(message).toContain(describeItem(item));
-    expect(plan({ ...change, deleteVolumes: true })).toMatchObject({ kind: 'leave', deletes: atStake });
+    expect(plan({ ...change, deleteVolumes: true })).toMatchObject({ kind: 'leave', data: atStake });
   });
 
   it('does not advise deleting a claim that has moved from a local volume to another', () => {
@@ -143,7 +143,7 @@ describe('planLeave', () => {
   it('names the data of deleted claims, and leaves', () => {
     expect(plan({ deletedVolumes: ['/deleted/3'], cluster: cluster({ deletedAt, standbys: [] }) })).toMatchObject({
       departure: 'drain',
-      deletes: [{ claim: 'shop/db' }, { volume: '/deleted/3' }],
+      data: [{ claim: 'shop/db' }, { volume: '/deleted/3' }],
     });
   });
 

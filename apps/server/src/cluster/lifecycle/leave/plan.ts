@@ -1,8 +1,8 @@
 import { basename } from 'node:path';
 import { type ServerAddress, someOf } from '#cluster';
+import { formatList, type Plan, type Refusal, refuse } from '#plans';
 import { freeBytesIn, holdersOf, type PoolRecords, type ReplicatedVolume, reservedBytes } from '#volumes/replicated';
-import { formatList } from '../dialog';
-import { type DataItem, describeItem, type Refusal, refuse } from '../../../machine/outcome';
+import { type DataItem, describeItem, toDeletion } from '../data-item';
 import { checkQuorumWithout, type MemberFacts } from '../store-facts';
 import { findSoleData, listCurrentStandbys, listSnapshots, type VolumeFacts } from '../volume-facts';
 
@@ -33,7 +33,7 @@ export interface LeaveFacts {
  * The steps: for `drain`, cordon, evict, and wait until `findDrainObstacle` finds nothing. Except for `none`, leave the store. Wait until
  * `findMissingStandby` finds nothing. Stop the server, delete the pool if `mayDeletePool` agrees, and clean the machine.
  */
-export interface LeavePlan {
+export interface LeavePlan extends Plan {
   readonly kind: 'leave';
   readonly departure: 'drain' | 'resign' | 'none';
   /** Why a forced command cannot leave the store. */
@@ -41,7 +41,7 @@ export interface LeavePlan {
   /** The number of servers that stay. Absent if that is unknown, or if the cluster ends. */
   readonly remaining?: number;
   /** The data that the command names, and deletes. It deletes no other data of which this server may have the last copy. */
-  readonly deletes: readonly DataItem[];
+  readonly data: readonly DataItem[];
   /** The pool cannot be read, and is deleted with whatever it has. */
   readonly deletesUnreadPool?: boolean;
   /** The replicated volumes that lose a copy, and continue on other servers. */
@@ -63,16 +63,16 @@ export function planLeave(facts: LeaveFacts): LeavePlan | LeaveRefusal {
   // This comes first: without the cluster every copy may be the last, and nobody should delete volumes because a server is down.
   const departure = chooseDeparture(facts);
   if ('kind' in departure) return departure;
-  const deletes = listData(facts, departure.departure === 'drain');
+  const data = listData(facts, departure.departure === 'drain');
   const isPoolUnread = typeof records === 'string';
-  if (!facts.deleteVolumes && (isPoolUnread || deletes.some(({ kind }) => kind !== 'deleted-claim')))
-    return refuseForData(facts, departure, deletes);
+  if (!facts.deleteVolumes && (isPoolUnread || data.some(({ kind }) => kind !== 'deleted-claim')))
+    return refuseForData(facts, departure, data);
   if (facts.isLast && !force)
     return refuse('last-server', `${self.name} is the last server; nestor server leave --force deletes the cluster`);
 
   const isContinued = ({ metadata: { name }, spec }: ReplicatedVolume): boolean =>
     ([spec.primary, ...spec.standbys].includes(self.name) || (!isPoolUnread && name in records)) &&
-    !hasOnlyCopy(deletes, name);
+    !hasOnlyCopy(data, name);
   const continued = facts.isLast ? [] : listLiveVolumes(cluster).filter(isContinued);
   const keeps = continued.map((volume) => {
     const [possible, wanted] = [countPossibleStandbys(volume, facts), volume.spec.policy.standbys];
@@ -86,7 +86,39 @@ export function planLeave(facts: LeaveFacts): LeavePlan | LeaveRefusal {
     ...(departure.departure === 'drain' || facts.isLast ? [] : ['whether other servers have all uploaded images']),
   ];
   const names = continued.map(({ metadata }) => metadata.name);
-  return { kind: 'leave', ...departure, deletes, deletesUnreadPool: isPoolUnread, continued: names, keeps, unknown };
+  const words = { ...describeLeave(facts, departure, data), keeps, unknown };
+  return { kind: 'leave', ...words, ...departure, data, deletesUnreadPool: isPoolUnread, continued: names };
+}
+
+function describeLeave(
+  { self, isLast }: LeaveFacts,
+  { departure, obstacle }: Departure,
+  data: readonly DataItem[],
+): Omit<Plan, 'kind'> {
+  const steps = {
+    drain: `evicts the pods of ${self.name}, takes it out of the cluster, and cleans its machine`,
+    resign: `takes ${self.name} out of the cluster without evictions, and cleans its machine`,
+    none: isLast ? 'deletes the cluster' : `cleans the machine of ${self.name}`,
+  };
+  const own = {
+    what: "this machine's store, keys, pods and images",
+    wayBack: isLast ? 'nestor server restore <backup>, if you have a backup' : 'nestor server join',
+  };
+  return {
+    lines: [`This ${steps[departure]}.`],
+    notes: obstacle === undefined ? [] : [`It cannot leave the store: ${obstacle}.`],
+    deletes: [own, { what: "this machine's database of logs and dashboard" }, ...data.map(toDeletion)],
+    reliesOn: data,
+    question: isLast ? 'Delete the cluster?' : `Take ${self.name} out of the cluster?`,
+  };
+}
+
+/** For a machine that is no server any more. It deletes the `data` of `leftovers`, which is a plan for that machine's disk. */
+export function planCleanup(line: string, leftovers?: LeavePlan): Plan {
+  const { data = [], deletesUnreadPool = false } = leftovers ?? {};
+  const deletes = [...data.map(toDeletion), ...(deletesUnreadPool ? [{ what: 'the pool of replicated volumes' }] : [])];
+  const question = deletes.length > 0 ? 'Delete this data?' : undefined;
+  return { kind: 'cleanup', lines: [line], deletes, reliesOn: data, question };
 }
 
 /**
@@ -102,7 +134,7 @@ export function findDrainObstacle(plan: LeavePlan, facts: LeaveFacts): string | 
   const mustMove = ({ metadata: { name }, spec }: ReplicatedVolume): boolean => {
     if (typeof records === 'string' || !(name in records)) return spec.standbys.length > 0;
     // A volume that the person has given up still moves if it can.
-    return spec.move !== undefined || !hasOnlyCopy(plan.deletes, name) || !hasOnlyCopy(atStake, name);
+    return spec.move !== undefined || !hasOnlyCopy(plan.data, name) || !hasOnlyCopy(atStake, name);
   };
   const unmoved = listLiveVolumes(cluster).filter((volume) => volume.spec.primary === self.name && mustMove(volume));
   if (unmoved.length > 0)
@@ -137,7 +169,7 @@ export function mayDeletePool(plan: LeavePlan, facts: LeaveFacts): boolean {
 }
 
 /** The data that has appeared since the plan, or of which this server has come to have the last copy. */
-export function findUnnamedData({ deletes }: LeavePlan, facts: LeaveFacts): DataItem[] {
+export function findUnnamedData({ data }: LeavePlan, facts: LeaveFacts): DataItem[] {
   const isLive = (name: string): boolean =>
     listLiveVolumes(facts.cluster).some(({ metadata }) => metadata.name === name);
   const covers = (named: DataItem, item: DataItem): boolean => {
@@ -149,7 +181,7 @@ export function findUnnamedData({ deletes }: LeavePlan, facts: LeaveFacts): Data
     kind === 'deleted-claim' &&
     !facts.deletedVolumes?.includes(volume) &&
     listPoolData(facts, volume, false).length === 0;
-  return listData(facts, false).filter((item) => !isSpare(item) && !deletes.some((named) => covers(named, item)));
+  return listData(facts, false).filter((item) => !isSpare(item) && !data.some((named) => covers(named, item)));
 }
 
 function chooseDeparture({ self, force, isLast, isRunning, members, cluster }: LeaveFacts): Departure | LeaveRefusal {

@@ -3,18 +3,15 @@ import { dirname, join } from 'node:path';
 import { peerUrl } from '#cluster';
 import { systemClock } from '#machinery';
 import { removeDirectory } from '#host';
+import { runPlan } from '#plans';
 import { revisionsPerMs, storeEntry } from '#snapshot';
 import { restoreSnapshot, salvageMember } from '#store';
 import { type Dialog } from '#terminal';
 import { type LocalServer, updateIdentity } from '../../../machine/local-server';
 import { installStagedStore, replacedStore, stagedStore } from '../../../machine/store-files';
-import { describeConsequences } from '../dialog';
-import { unlessRefused } from '../../../machine/outcome';
 import { createRecovery, maintainServer, whileStopped } from '../setup/maintenance';
-import { describePeers } from '../store-facts';
-import { refusal } from '../survey';
 import { collectRecover, readSavedStore, type RecoverOptions } from './collect';
-import { planRecover, type RecoverPlan } from './plan';
+import { planRecover, type RecoverFacts, type RecoverPlan } from './plan';
 
 const advice = `It is the only server.
 
@@ -25,31 +22,32 @@ To add an empty machine:  sudo nestor server token`;
 /** Makes this server a cluster of one, after the majority of the servers was lost. */
 export function recoverCluster(dialog: Dialog, options: RecoverOptions): Promise<void> {
   return maintainServer(dialog, options, async (local) => {
-    const { directory, self } = local;
+    const { directory } = local;
     const { fromBackup, dryRun } = options;
-    const facts = await collectRecover(local, options);
-    const plan = unlessRefused(planRecover(facts));
-    if (plan.kind === 'already-recovered') {
-      dialog.say(`The cluster was recovered at ${plan.time} already.`);
-      return { advice };
-    }
     const savedStore = fromBackup === undefined || dryRun ? undefined : join(directory.restore, storeEntry);
-    try {
-      if (savedStore !== undefined) await mkdir(directory.restore, { recursive: true, mode: 0o700 });
-      const objects = fromBackup && `, with the objects of ${await readSavedStore(local, fromBackup, savedStore)}`;
-      const dropped = facts.peers.length === 0 ? '' : ` It drops:${describePeers(facts.peers)}`;
-      dialog.say(`This makes ${self.name} the only server${objects ?? ''}.${dropped}\n${describeConsequences(plan)}\n`);
-      if (dryRun) return {};
-      if (!options.yes) {
-        if (!(await dialog.confirm('Recover the cluster from this server?')))
-          throw refusal('the recovery was not confirmed; type yes, or add --yes');
-        // Servers may have returned while the question was open.
-        unlessRefused(planRecover(await collectRecover(local, options)));
+    let savedAt: string | undefined;
+    let hasUnpacked = false;
+    const collect = async (): Promise<RecoverFacts> => {
+      const facts = await collectRecover(local, options);
+      // Reading a backup can take hours, so it happens once, and only if nothing else refuses the recovery.
+      if (fromBackup !== undefined && savedAt === undefined && planRecover(facts).kind === 'recover') {
+        hasUnpacked = savedStore !== undefined;
+        if (hasUnpacked) await mkdir(directory.restore, { recursive: true, mode: 0o700 });
+        savedAt = await readSavedStore(local, fromBackup, savedStore);
       }
-      await whileStopped(local, () => replaceStore(dialog, local, plan, savedStore));
+      return { ...facts, savedAt };
+    };
+    try {
+      await runPlan(dialog, options, {
+        collect,
+        plan: planRecover,
+        apply: async (plan) => {
+          if (plan.kind === 'recover') await whileStopped(local, () => replaceStore(dialog, local, plan, savedStore));
+        },
+      });
       return { advice };
     } finally {
-      if (savedStore !== undefined) await removeDirectory(directory.restore);
+      if (hasUnpacked) await removeDirectory(directory.restore);
     }
   });
 }

@@ -17,7 +17,6 @@ import { listOtherServers, readPool, refusal, surveyPeers } from '../survey';
 import { type RecoverFacts } from './plan';
 
 export interface RecoverOptions extends MaintenanceOptions {
-  readonly yes: boolean;
   readonly fromBackup?: string;
 }
 

@@ -1,8 +1,8 @@
 import { type ServerAddress, type ServerIdentity } from '#cluster';
+import { type Plan, type Refusal } from '#plans';
 import { descendsFrom, type PoolRecords } from '#volumes/replicated';
 import { compareRecoveries } from '../../membership/lineage';
-import { type Refusal } from '../../../machine/outcome';
-import { type LogPosition, type OwnStore, type Peer, refuseWithPeers } from '../store-facts';
+import { describePeers, type LogPosition, type OwnStore, type Peer, refuseWithPeers } from '../store-facts';
 import { describeUnreadPool, listRoles } from '../volume-facts';
 
 export interface RecoverFacts {
@@ -11,6 +11,8 @@ export interface RecoverFacts {
   readonly address?: string;
   /** The store is to come from a backup. */
   readonly isFromBackup?: boolean;
+  /** When that backup was taken. Absent until it has been read. */
+  readonly savedAt?: string;
   /** Or what is wrong with its files. */
   readonly store: OwnStore | string;
   /** When the store's log was last written. */
@@ -22,7 +24,7 @@ export interface RecoverFacts {
 }
 
 /** Makes this server the only member of a new store. It deletes no data. */
-export interface RecoverPlan {
+export interface RecoverPlan extends Plan {
   readonly kind: 'recover';
   readonly source: 'own-store' | 'backup';
   readonly address: string;
@@ -34,7 +36,7 @@ export interface RecoverPlan {
 }
 
 /** An earlier run has taken effect, so the server only has to start. */
-export interface AlreadyRecovered {
+export interface AlreadyRecovered extends Plan {
   readonly kind: 'already-recovered';
   readonly time: string;
 }
@@ -57,7 +59,12 @@ export function planRecover(facts: RecoverFacts): RecoverPlan | AlreadyRecovered
     return refuseWithPeers('no-voter', `this server was removed, or has not completed its join. ${elsewhere}`, peers);
   const last = self.recoveries?.at(-1);
   if (voters.length === 1 && !self.isSuperseded) {
-    if (last !== undefined && address === self.address) return { kind: 'already-recovered', time: last.time };
+    if (last !== undefined && address === self.address)
+      return {
+        kind: 'already-recovered',
+        time: last.time,
+        lines: [`The cluster was recovered at ${last.time} already.`],
+      };
     return refuseWithPeers(
       'only-server',
       'this is the only server, so it is a majority. nestor server repair starts it, also at a new address',
@@ -82,20 +89,23 @@ export function planRecover(facts: RecoverFacts): RecoverPlan | AlreadyRecovered
   if (ahead !== undefined)
     return refuseWithPeers('newer-elsewhere', `${ahead.name} has newer data; run nestor server recover there`, peers);
   const volumes = describeVolumes(facts);
+  const recovery = describeRecovery(facts);
   return {
-    kind: 'recover',
+    ...recovery,
     source: 'own-store',
-    address,
-    dropped: peers.map(addressOf),
+    notes: [
+      ...recovery.notes,
+      `Its store is at revision ${own.revision}, with ${own.undecidedEntries} later log entries that are not known to be committed. Its log was last written at ${facts.writtenAt}.`,
+    ],
     keeps: [
-      `the store at revision ${own.revision}, and ${own.undecidedEntries} later log entries that are not known to be committed`,
+      'the store of this server, with all entries of its log',
       'all local volumes and running pods, and a copy of the old store',
       'pods with local volumes on the dropped servers, which wait until those rejoin',
       ...volumes.keeps,
     ],
     loses: [
       ...(self.isSuperseded ? [`all changes since the recovery at ${last?.time}`] : []),
-      `changes that the other servers accepted without this one, whose log was last written at ${facts.writtenAt}`,
+      'changes that the other servers accepted without this one',
       'if they still run behind a network partition, all that they accept until it ends; switch them off first',
       ...volumes.loses,
     ],
@@ -105,7 +115,7 @@ export function planRecover(facts: RecoverFacts): RecoverPlan | AlreadyRecovered
 
 /** For a cluster in which no store is intact. Unlike `nestor server restore`, it keeps the volumes as they are. */
 function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
-  const { self, store, peers, address = self.address } = facts;
+  const { self, store, peers } = facts;
   if (typeof store !== 'string')
     return refuseWithPeers(
       'store-intact',
@@ -133,10 +143,8 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
   }
   const volumes = describeVolumes(facts);
   return {
-    kind: 'recover',
+    ...describeRecovery(facts),
     source: 'backup',
-    address,
-    dropped: peers.map(addressOf),
     keeps: ['the files of all local and replicated volumes, and a copy of the damaged store', ...volumes.keeps],
     loses: [
       'all later changes of objects. Later pods stop, and the data of later claims stays without a claim',
@@ -149,6 +157,22 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
       ...volumes.unknown,
     ],
   };
+}
+
+/** The part of the plan that does not depend on where the store comes from. */
+function describeRecovery({ self, peers, savedAt, address = self.address }: RecoverFacts) {
+  const dropped = peers.map(addressOf);
+  const objects = savedAt === undefined ? '' : `, with the objects of ${savedAt}`;
+  return {
+    kind: 'recover',
+    address,
+    dropped,
+    lines: [`This makes ${self.name} the only server${objects}.`],
+    notes: peers.length === 0 ? [] : [`It drops:${describePeers(peers)}`],
+    reliesOn: { address, dropped, lastRecovery: self.recoveries?.at(-1)?.id },
+    question: 'Recover the cluster from this server?',
+    asksScripts: true,
+  } as const;
 }
 
 /** As in Raft's elections: a longer log from an earlier term ends with entries that were never committed. */
@@ -164,10 +188,10 @@ function newestFirst({ store: a }: Peer, { store: b }: Peer): number {
 }
 
 /** Empty for a server that is lost, or that is known to have no newer data. */
-function describeDoubt({ name, lineage, store, state }: Peer, own: LogPosition): string[] {
+function describeDoubt({ name, lineage, store }: Peer, own: LogPosition): string[] {
   const order = compareLogs(store, own);
   if (order === 'not-ahead' || (lineage === undefined && store === undefined)) return [];
-  let cause = store === undefined ? `its log cannot be read (${state})` : 'it does not report the end of its log';
+  let cause = store === undefined ? 'its log cannot be read' : 'it does not report the end of its log';
   if (store !== undefined && store.clusterId !== own.clusterId)
     cause = 'its store is from the other side of a recovery';
   if (order === 'ahead') cause = 'its log is newer, but it is no voter';

@@ -1,27 +1,32 @@
-import { readKnownServers, serverDirectory } from '#cluster';
+import { readKnownServers, serverDirectory, type ServerDirectory } from '#cluster';
+import { type PlanFlags, runPlan } from '#plans';
 import { type Dialog } from '#terminal';
 import { ServerMembers } from '../../membership/members';
-import { dryRunNote, formatList, quorumNote } from '../dialog';
-import { describeItem, unlessRefused } from '../../../machine/outcome';
+import { quorumNote } from '../quorum-note';
 import { collectRemove } from './collect';
-import { planRemove } from './plan';
+import { planRemove, type RemoveFacts, type RemovePlan } from './plan';
 
 /** Takes a server that is lost out of the cluster. `target` is its name or address. */
-export async function removeFromCluster(
-  { say }: Dialog,
+export function removeFromCluster(
+  dialog: Dialog,
   target: string,
-  options: { readonly dataDir: string; readonly dryRun: boolean },
+  options: PlanFlags & { readonly dataDir: string },
 ): Promise<void> {
   const directory = serverDirectory(options.dataDir);
-  const facts = await collectRemove(directory, target);
-  const { member, remaining, strands, toPromote, unknown } = unlessRefused(planRemove(facts));
-  say(
-    `This removes ${target} from the store, and deletes its Node and pods. Its disk is not touched.` +
-      formatList('What only that disk has', strands.map(describeItem)) +
-      formatList('What is not known', unknown),
-  );
-  if (options.dryRun) return say(dryRunNote);
-  const members = new ServerMembers(directory, () => readKnownServers(directory, facts.self));
+  return runPlan(dialog, options, {
+    collect: () => collectRemove(directory, target),
+    plan: planRemove,
+    apply: (plan, facts) => removeMember(dialog, directory, plan, facts),
+  });
+}
+
+async function removeMember(
+  { say }: Dialog,
+  directory: ServerDirectory,
+  { member, remaining, strands, toPromote }: RemovePlan,
+  { self, target }: RemoveFacts,
+): Promise<void> {
+  const members = new ServerMembers(directory, () => readKnownServers(directory, self));
   await members.remove(member);
   if (member.name !== '') await members.deleteNode(member.name);
   say(`Removed ${target}. ${quorumNote(remaining)}`);

@@ -1,6 +1,7 @@
 import { type ServerIdentity } from '#cluster';
+import { formatList, type Plan, type Refusal, refuse } from '#plans';
 import { isPromotable, type ReplicatedVolume } from '#volumes/replicated';
-import { type DataItem, type Refusal, refuse } from '../../../machine/outcome';
+import { type DataItem, describeItem } from '../data-item';
 import { checkQuorumWithout, type MemberFacts } from '../store-facts';
 import { findSoleData, type VolumeFacts } from '../volume-facts';
 
@@ -20,7 +21,7 @@ export interface RemoveFacts {
 }
 
 /** Removes the store member, its Node and the Node's pods. It deletes nothing on that machine's disk. */
-export interface RemovePlan {
+export interface RemovePlan extends Plan {
   readonly kind: 'remove';
   readonly member: MemberFacts;
   /** The number of servers that stay. */
@@ -71,11 +72,19 @@ export function planRemove({ self, target, members, localVolumes, cluster }: Rem
     volume.spec.primary === node &&
     volume.spec.deletedAt === undefined &&
     Object.keys(volume.status.copies).some((other) => isPromotable(volume, other));
+  const strands = [...local, ...volumes.flatMap((volume) => listStranded(volume, node, cluster)), ...unlisted];
   return {
     kind: 'remove',
+    lines: [
+      `This removes ${target} from the store, and deletes its Node and pods. Its disk is not touched.` +
+        formatList('What only that disk has', strands.map(describeItem)),
+      'If the machine returns, nestor server repair on it brings it back with its volumes.',
+    ],
+    reliesOn: { member: member.id, strands },
+    question: `Remove ${target}?`,
     member,
     remaining: members.length - 1,
-    strands: [...local, ...volumes.flatMap((volume) => listStranded(volume, node, cluster)), ...unlisted],
+    strands,
     toPromote: volumes.filter(canContinue).map(({ spec }) => spec.claim),
     unknown: member.isLearner
       ? []

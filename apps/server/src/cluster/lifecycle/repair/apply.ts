@@ -2,12 +2,11 @@ import { existsSync } from 'node:fs';
 import { peerUrl, readKnownServers, type ServerAddress } from '#cluster';
 import { writeFileAtomically } from '#host';
 import { errorMessage, pollUntil, systemClock, UserError } from '#machinery';
+import { runPlan } from '#plans';
 import { type Dialog } from '#terminal';
 import { type LocalServer, updateIdentity } from '../../../machine/local-server';
 import { replacedStore, setStoreAside } from '../../../machine/store-files';
 import { ServerMembers } from '../../membership/members';
-import { describeConsequences } from '../dialog';
-import { unlessRefused } from '../../../machine/outcome';
 import { createMaintenanceId, maintainServer, whileStopped } from '../setup/maintenance';
 import { collectRepair, type RepairOptions } from './collect';
 import { type KeepStorePlan, planRepair, type ReplaceStorePlan } from './plan';
@@ -20,19 +19,17 @@ const RETRY_MS = 500;
 /** Brings this server back into its cluster: with a new copy of the store if its own is unusable, and at its current address. */
 export function repairServer(dialog: Dialog, options: RepairOptions): Promise<void> {
   return maintainServer(dialog, options, async (local) => {
-    const plan = unlessRefused(planRepair(await collectRepair(local, options)));
-    dialog.say(describePlan(local.self.name, plan));
-    if (options.dryRun) return {};
-    if (plan.kind === 'replace-store') await replaceMember(dialog, local, plan);
-    else await keepStore(dialog, local, plan);
-    return { awaitsOthers: plan.kind === 'keep-store' && plan.awaitsOthers };
+    const awaitsOthers = await runPlan(dialog, options, {
+      collect: () => collectRepair(local, options),
+      plan: planRepair,
+      apply: async (plan) => {
+        if (plan.kind === 'replace-store') await replaceMember(dialog, local, plan);
+        else await keepStore(dialog, local, plan);
+        return plan.kind === 'keep-store' && plan.awaitsOthers;
+      },
+    });
+    return { awaitsOthers };
   });
-}
-
-function describePlan(name: string, plan: ReplaceStorePlan | KeepStorePlan): string {
-  if (plan.kind === 'replace-store')
-    return `This copies the store from the other servers, because ${plan.cause}${describeConsequences(plan)}`;
-  return plan.isMoving ? `${name} keeps its store, at ${plan.address}.` : 'The store and the address need no repair.';
 }
 
 async function keepStore({ say }: Dialog, local: LocalServer, plan: KeepStorePlan): Promise<void> {

@@ -1,8 +1,8 @@
 import { type Recovery, type ServerAddress, type ServerIdentity } from '#cluster';
 import { jsonEquals } from '#machinery';
+import { type Plan, type Refusal } from '#plans';
 import { type PoolRecords } from '#volumes/replicated';
 import { compareRecoveries } from '../../membership/lineage';
-import { type Refusal } from '../../../machine/outcome';
 import { checkQuorumWithout, type MemberFacts, type OwnStore, type Peer, refuseWithPeers } from '../store-facts';
 import { describeUnreadPool, listRoles } from '../volume-facts';
 
@@ -29,7 +29,7 @@ export interface RepairFacts {
 }
 
 /** Replaces the store with a copy. A member without its log has forgotten its votes, so a learner with a new ID takes its place. */
-export interface ReplaceStorePlan {
+export interface ReplaceStorePlan extends Plan {
   readonly kind: 'replace-store';
   readonly address: string;
   /** Completes "because". */
@@ -47,7 +47,7 @@ export interface ReplaceStorePlan {
   readonly unknown: readonly string[];
 }
 
-export interface KeepStorePlan {
+export interface KeepStorePlan extends Plan {
   readonly kind: 'keep-store';
   readonly address: string;
   /** The store does not have the current addresses yet. */
@@ -99,7 +99,8 @@ export function planRepair(facts: RepairFacts): ReplaceStorePlan | KeepStorePlan
   // The supervisor does not restart a store that it has found damaged, also if somebody has put the files back.
   const needsRestart = hasMoved || facts.isMarkedDamaged;
   const restart = needsRestart ? { memberId: store.memberId, servers: members?.map(move) ?? others } : undefined;
-  return { kind: 'keep-store', address, isMoving, restart, awaitsOthers: isMoving && lacksMajority };
+  const line = isMoving ? `${self.name} keeps its store, at ${address}.` : 'The store and the address need no repair.';
+  return { kind: 'keep-store', lines: [line], address, isMoving, restart, awaitsOthers: isMoving && lacksMajority };
 }
 
 function planReplacement(facts: RepairFacts, cause: string): ReplaceStorePlan | RepairRefusal {
@@ -122,6 +123,9 @@ function planReplacement(facts: RepairFacts, cause: string): ReplaceStorePlan | 
   if (noQuorum !== undefined) return noQuorum;
   return {
     kind: 'replace-store',
+    lines: [`This copies the store from the other servers, because ${cause}`],
+    reliesOn: { address, previous: previous.map(({ id }) => id), lastRecovery: source.lineage?.recoveries.at(-1)?.id },
+    question: "Replace this server's store?",
     address,
     cause,
     source: { name: source.name, address: source.address },

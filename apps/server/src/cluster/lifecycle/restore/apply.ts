@@ -14,6 +14,7 @@ import {
 } from '#cluster';
 import { errorMessage, formatTime, ignoring, UserError } from '#machinery';
 import { readOptional, removeDirectory } from '#host';
+import { printDryRun, runPlan, unlessRefused } from '#plans';
 import { stagingOf } from '#snapshot';
 import { type Dialog, withInterruption } from '#terminal';
 import { volumePools } from '#volumes/replicated';
@@ -23,8 +24,6 @@ import { inspectBackup, installBackup, stageBackup } from '../../../backups/stag
 import { checkedAddress } from '../../../machine/own-address';
 import { markSilent } from '../../membership/former-servers';
 import { restoredServerAnnotation } from '../../membership/protocol';
-import { describeConsequences, dryRunNote } from '../dialog';
-import { unlessRefused } from '../../../machine/outcome';
 import { write } from '../setup/join';
 import { joinCommand } from '../setup/join-command';
 import { launchServer, resumeServer, type Setup } from '../setup/launch';
@@ -32,7 +31,7 @@ import { beginCheck } from '../setup/machine-checks';
 import { createRecovery } from '../setup/maintenance';
 import { hasLeftovers } from '../setup/removal';
 import { adaptSettings, collectTarget, type RestoreOptions } from './collect';
-import { checkTarget, planRestore } from './plan';
+import { checkTarget, planRestore, type RestoreFacts } from './plan';
 
 /** What is left to do when the server is ready. It is in a file until then, so that a killed restore can be repeated. */
 interface RestoreRecord {
@@ -51,14 +50,12 @@ export async function restoreServer(dialog: Dialog, backup: string, options: Res
   (await beginCheck(directory, options.foreground)).conclude();
   await withInterruption(async (signal) => {
     if (existsSync(directory.serverFile)) return resume(dialog, directory, backupAt(backup).url, options, signal);
-    const prepare = (): Promise<Setup> => prepareRestore(dialog, directory, backup, options, signal);
-    if (!options.dryRun) return launchServer(dialog, directory, prepare, options.foreground, signal);
-    if (await hasLeftovers(directory))
-      dialog.say(
-        `This first cleans up after an interrupted command in ${directory.root}, as nestor server leave does.`,
-      );
+    const prepare = (): Promise<Setup | undefined> => prepareRestore(dialog, directory, backup, options, signal);
+    if (!options.dryRun)
+      return launchServer(dialog, directory, async () => (await prepare())!, options.foreground, signal);
+    const cleanup = `This first cleans up after an interrupted command in ${directory.root}, as nestor server leave does.`;
+    if (await hasLeftovers(directory)) printDryRun(dialog, { kind: 'cleanup', lines: [cleanup] });
     else await prepare();
-    dialog.say(dryRunNote);
   });
 }
 
@@ -75,18 +72,22 @@ async function resume(
     throw new UserError(
       'this machine is a server; a restore needs an empty one. If only the store is lost, nestor server recover --from-backup keeps the volumes. Otherwise nestor server leave --force --delete-volumes empties it; a backup of the store cannot bring those volumes back',
     );
-  if (options.dryRun) return dialog.say(`This completes the interrupted restore of ${url}.\n${dryRunNote}`);
+  if (options.dryRun)
+    return printDryRun(dialog, { kind: 'resume', lines: [`This completes the interrupted restore of ${url}.`] });
   await resumeServer(dialog, directory, options, signal, () => finish(dialog, directory, record));
 }
 
-/** Verifies the backup, and prints the plan. Except in a dry run, it unpacks the backup into the folder `restore` meanwhile. */
+/**
+ * Verifies the backup, and prints the plan. Except in a dry run, it unpacks the backup into the folder `restore` meanwhile.
+ * @returns the steps, which `launchServer` runs and can roll back. Undefined in a dry run
+ */
 async function prepareRestore(
   dialog: Dialog,
   directory: ServerDirectory,
   backup: string,
   options: RestoreOptions,
   signal: AbortSignal,
-): Promise<Setup> {
+): Promise<Setup | undefined> {
   const { dryRun } = options;
   const target = await collectTarget(directory, options);
   const refusal = checkTarget(target);
@@ -104,31 +105,36 @@ async function prepareRestore(
       return stageBackup(directory, source, (message) => dialog.warn(`Note: ${message}.`), signal);
     });
     const gaps = describeGaps(staged);
-    const plan = unlessRefused(planRestore({ ...target, backup: staged.backup, author: staged.machineName, gaps }));
-    const { self, cluster, files } = await adaptSettings(
-      dialog,
-      directory,
-      staged,
-      { name: plan.name, address },
-      options,
-    );
-    const time = formatTime(Date.parse(staged.createdAt));
-    dialog.say(
-      `This restores the cluster of ${time} as the server ${self.name} at ${address}.${describeConsequences(plan)}`,
-    );
-    const record = { url, name: self.name, others: plan.others, workers: plan.workers, gaps };
-    return {
-      copiedVolumes: storedVolumes(join(stagingOf(directory).unpacked, 'nodes')).map((path) => basename(path)),
-      prepare: async () => {
-        await write(directory.clusterFile, `${JSON.stringify(cluster)}\n`);
-        await write(recordFile(directory), JSON.stringify(record));
-        await installBackup(directory, staged, self);
-        for (const [file, content] of files) await write(file, content);
-        const recoveries = [createRecovery({ name: self.name, address }, [])];
-        await write(directory.serverFile, `${JSON.stringify({ ...self, recoveries })}\n`);
-      },
-      finish: () => finish(dialog, directory, record),
+    const savedAt = formatTime(Date.parse(staged.createdAt));
+    const facts: RestoreFacts = {
+      ...target,
+      backup: staged.backup,
+      savedAt,
+      address,
+      author: staged.machineName,
+      gaps,
     };
+    const machine = { name: unlessRefused(planRestore(facts)).name, address };
+    const { self, cluster, files } = await adaptSettings(dialog, directory, staged, machine, options);
+    return await runPlan(dialog, options, {
+      collect: async () => facts,
+      plan: planRestore,
+      apply: async ({ others, workers }): Promise<Setup> => {
+        const record = { url, name: self.name, others, workers, gaps };
+        return {
+          copiedVolumes: storedVolumes(join(stagingOf(directory).unpacked, 'nodes')).map((path) => basename(path)),
+          prepare: async () => {
+            await write(directory.clusterFile, `${JSON.stringify(cluster)}\n`);
+            await write(recordFile(directory), JSON.stringify(record));
+            await installBackup(directory, staged, self);
+            for (const [file, content] of files) await write(file, content);
+            const recoveries = [createRecovery(machine, [])];
+            await write(directory.serverFile, `${JSON.stringify({ ...self, recoveries })}\n`);
+          },
+          finish: () => finish(dialog, directory, record),
+        };
+      },
+    });
   } catch (error) {
     if (!dryRun) await removeDirectory(directory.restore);
     if (!dryRun && isNew && existsSync(directory.root)) await rmdir(directory.root);

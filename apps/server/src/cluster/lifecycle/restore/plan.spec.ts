@@ -8,6 +8,8 @@ const base: RestoreFacts = {
   isNameGiven: false,
   version: '0.3.0',
   backup,
+  savedAt: '2026-01-01T00:00:00Z',
+  address: '10.0.0.1',
   author: 'a',
   gaps: [],
 };

@@ -1,6 +1,6 @@
 import { compareVersions, describeVolumes } from '#cluster';
+import { type Plan, type Refusal, refuse } from '#plans';
 import { type BackupManifest } from '#snapshot';
-import { type Refusal, refuse } from '../../../machine/outcome';
 
 /** What is known before the backup is read. */
 export interface TargetFacts {
@@ -17,6 +17,10 @@ export interface TargetFacts {
 
 export interface RestoreFacts extends TargetFacts {
   readonly backup: BackupManifest;
+  /** When the backup was taken. */
+  readonly savedAt: string;
+  /** The address that the server gets. */
+  readonly address: string;
   /** The server that took the backup. */
   readonly author: string;
   /** Each text continues a sentence that begins with the backup. */
@@ -24,7 +28,7 @@ export interface RestoreFacts extends TargetFacts {
 }
 
 /** Makes an empty machine the first server of the cluster in a backup. It deletes nothing. */
-export interface RestorePlan {
+export interface RestorePlan extends Plan {
   readonly kind: 'restore';
   readonly name: string;
   /** The other servers and the workers of the backup. This server holds their volumes until they join. */
@@ -77,6 +81,7 @@ export function planRestore(facts: RestoreFacts): RestorePlan | RestoreRefusal {
   const unknown = ['whether servers of the original cluster still run; switch them off first'];
   return {
     kind: 'restore',
+    lines: [`This restores the cluster of ${facts.savedAt} as the server ${name} at ${facts.address}.`],
     name,
     others,
     workers,

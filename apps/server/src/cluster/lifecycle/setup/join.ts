@@ -26,7 +26,7 @@ import { JoinClient } from '../../membership/join-client';
 import { type JoinToken, parseJoinToken } from '../../membership/join-token';
 import { LEAVE_MS } from '../../membership/protocol';
 import { checkVirtualAddress } from '../../../machine/virtual-address/address-checks';
-import { quorumNote } from '../dialog';
+import { quorumNote } from '../quorum-note';
 import { launchServer, resumeServer, type Setup } from './launch';
 import {
   beginCheck,

@@ -13,13 +13,13 @@ import {
   version,
 } from '#cluster';
 import { delay, formatTime, systemClock, UserError } from '#machinery';
+import { printDryRun } from '#plans';
 import { holdHostMutex } from '#process';
 import { type Dialog, withInterruption } from '#terminal';
 import { killComponents } from '../../../machine/kill-components';
 import { type LocalServer, readLocalServer } from '../../../machine/local-server';
 import { checkedAddress, findAddressProblem } from '../../../machine/own-address';
 import { installStagedStore, stagedStore } from '../../../machine/store-files';
-import { dryRunNote } from '../dialog';
 import { serveInForeground, waitUntilReady } from './launch';
 import { beginCheck } from './machine-checks';
 import { stopServer, withSetupLock } from './removal';
@@ -30,6 +30,7 @@ export interface MaintenanceOptions {
   readonly address?: string;
   readonly foreground: boolean;
   readonly dryRun: boolean;
+  readonly yes?: boolean;
 }
 
 interface MaintenanceResult {
@@ -63,7 +64,7 @@ export async function maintainServer(
   const preview = async (): Promise<MaintenanceResult> => {
     const last = local.self.recoveries?.at(-1);
     if (last === undefined || !existsSync(stagedStore(directory, last.id))) return change(local);
-    dialog.say(`This first completes the interrupted recovery of ${last.time}.`);
+    printDryRun(dialog, { kind: 'resume', lines: [`This first completes the interrupted recovery of ${last.time}.`] });
     return {};
   };
   const { advice = '', awaitsOthers } = await (dryRun ? preview() : withSetupLock(directory, run)).catch(
@@ -71,7 +72,7 @@ export async function maintainServer(
       throw toUserError(error);
     },
   );
-  if (dryRun) return dialog.say(dryRunNote);
+  if (dryRun) return;
   const finish = async (): Promise<void> => dialog.say(`The server ${local.self.name} is ready. ${advice}`.trim());
   await withInterruption(async (signal) => {
     const isRunning = (await holderOf(directory)) !== undefined;

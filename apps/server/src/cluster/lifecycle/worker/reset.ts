@@ -4,27 +4,37 @@ import { join, resolve } from 'node:path';
 import {
   defaultDataDirectory,
   deletedPrefix,
+  deletedVolumes,
   hasOnlyVolumes,
   inspectDirectory,
   removeData,
   removeFromHost,
+  recordedClaim,
   reportLeftovers,
   reportRemaining,
   someOf,
   storedVolumes,
 } from '#cluster';
 import { UserError } from '#machinery';
+import { type Plan, type PlanFlags, runPlan } from '#plans';
 import { type Dialog } from '#terminal';
 import { KubeletFiles } from '../../../../../composition';
 import { lockWorker, readWorkerNetwork, type WorkerNetwork } from '../../worker/worker-record';
+import { type DataItem, describeItem, toDeletion } from '../data-item';
 import { hasWorkerUnit, removeWorkerUnit } from '../setup/systemd';
 
 /** What a node agent creates in its `DATA_DIR`. */
 const agentFolders = ['identity', 'images', 'native', 'nodes', 'restore'];
 
-export interface ResetOptions extends Partial<WorkerNetwork> {
+export interface ResetOptions extends Partial<WorkerNetwork>, PlanFlags {
   readonly dataDir?: string;
   readonly deleteVolumes: boolean;
+}
+
+interface ResetFacts {
+  readonly agents: readonly { readonly directory: string; readonly folders: string[] }[];
+  readonly network: Partial<WorkerNetwork>;
+  readonly volumes: readonly DataItem[];
 }
 
 /**
@@ -32,13 +42,56 @@ export interface ResetOptions extends Partial<WorkerNetwork> {
  * agents first. Keeps local volumes unless `deleteVolumes` is set, the Node objects, files that no agent created, and the directory itself,
  * which may be a mount point.
  */
-export async function resetWorker({ say: progress }: Dialog, options: ResetOptions): Promise<void> {
+export async function resetWorker(dialog: Dialog, options: ResetOptions): Promise<void> {
   const { dataDir = defaultDataDirectory(process.env), deleteVolumes } = options;
   const root = resolve(dataDir);
   if (!existsSync(root)) throw new UserError(`${root} does not exist`);
+  await runPlan(dialog, options, {
+    collect: () => collectReset(root, options),
+    plan: (facts) => planReset(root, facts, deleteVolumes),
+    apply: (_, facts) => removeAgents(dialog, root, facts, deleteVolumes),
+    isQuiet: true,
+  });
+}
+
+async function collectReset(root: string, options: ResetOptions): Promise<ResetFacts> {
   const agents = await findAgents(root);
   const dataDirs = agents.map(({ directory }) => directory);
-  const { clusterName: cluster, clusterCidr: ranges = '10.244.0.0/16' } = await checkAgents(dataDirs, options);
+  const volumes = dataDirs.flatMap((directory) => {
+    const nodes = join(directory, 'nodes');
+    const retained = deletedVolumes(nodes);
+    return [...new Set([...storedVolumes(nodes), ...retained])].map((volume): DataItem => ({
+      kind: retained.includes(volume) ? 'deleted-claim' : 'local-volume',
+      volume,
+      claim: recordedClaim(volume),
+    }));
+  });
+  return { agents, network: await checkAgents(dataDirs, options), volumes };
+}
+
+function planReset(root: string, { agents, network, volumes }: ResetFacts, deleteVolumes: boolean): Plan {
+  const deleted = deleteVolumes ? volumes : [];
+  return {
+    kind: 'reset',
+    lines: [`This removes the containers, networks, packet filter rules and files of the node agents in ${root}.`],
+    deletes: [
+      { what: "the node's pods, images and certificates", wayBack: 'nestor node join' },
+      ...deleted.map(toDeletion),
+    ],
+    keeps: deleteVolumes ? [] : volumes.filter(({ kind }) => kind === 'local-volume').map(describeItem),
+    reliesOn: { agents, network, deleted },
+    question: deleted.length > 0 ? 'Delete these volumes?' : undefined,
+  };
+}
+
+async function removeAgents(
+  { say: progress }: Dialog,
+  root: string,
+  { agents, network }: ResetFacts,
+  deleteVolumes: boolean,
+): Promise<void> {
+  const dataDirs = agents.map(({ directory }) => directory);
+  const { clusterName: cluster, clusterCidr: ranges = '10.244.0.0/16' } = network;
   for (const directory of dataDirs) {
     await removeWorkerUnit(directory);
     await new KubeletFiles(directory).removeNetwork();

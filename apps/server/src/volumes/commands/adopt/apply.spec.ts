@@ -1,6 +1,7 @@
 import { type PersistentVolume, type PersistentVolumeClaim, resources, type StorageClass } from '#api';
 import { type ObjectClient } from '#client';
 import { keyOf, objectKey, systemClock } from '#machinery';
+import { unlessRefused } from '#plans';
 import { FakeCluster, node, pod, type PodBuilder, statefulSet } from '#testing';
 import { localPath, type LocalRecords, requestAnnotation } from '#volumes';
 import { replicated, replicatedVolumes, type VolumeSpec } from '#volumes/replicated';
@@ -93,9 +94,7 @@ function whileWaiting(work: () => void): void {
 }
 
 async function plan(request: AdoptionRequest = { volume: 'old' }): Promise<AdoptionPlan> {
-  const result = planAdoption(await collectAdoption(cluster.client, request));
-  if ('refusal' in result) throw new Error(result.refusal);
-  return result;
+  return unlessRefused(planAdoption(await collectAdoption(cluster.client, request)));
 }
 
 const adopt = async (request?: AdoptionRequest): Promise<void> => applyAdoption(cluster.client, await plan(request));
@@ -140,6 +139,17 @@ describe('a local volume', () => {
     cluster.edit(resources.nodes, 'a', ({ metadata }) => (metadata!.annotations![localPath.records] = '{}'));
     await expect(applyAdoption(cluster.client, planned)).rejects.toThrow('the data of old has been deleted meanwhile');
     expect(cluster.list(volumes)).toEqual([]);
+  });
+
+  it('gets no claim if a discard has reached its node since the plan', async () => {
+    const planned = await plan();
+    cluster.edit(
+      resources.nodes,
+      'a',
+      ({ metadata }) => (metadata!.annotations![requestAnnotation('discard', 'old')] = 'requested'),
+    );
+    await expect(applyAdoption(cluster.client, planned)).rejects.toThrow('the data of old has been deleted meanwhile');
+    expect(cluster.list(claims)).toEqual([]);
   });
 
   it('gets no claim while its PersistentVolume is being deleted', async () => {
@@ -203,8 +213,17 @@ describe('replacing a claim that is in use', () => {
   it('does not delete a claim that has taken the name since the plan', async () => {
     const planned = await plan();
     cluster.edit(claims, 'shop/db', ({ metadata }) => (metadata!.uid = 'third'));
-    await expect(applyAdoption(cluster.client, planned)).rejects.toThrow('the claim is not bound to old');
-    expect(cluster.takeWrites().filter((write) => write.startsWith('delete'))).toEqual([]);
+    await expect(applyAdoption(cluster.client, planned)).rejects.toThrow('shop/db has been created meanwhile');
+    expect(cluster.takeWrites()).toEqual([]);
+  });
+
+  it('lets only one of two commands take the volume', async () => {
+    const plans = [await plan(), await plan({ volume: 'old', as: 'shop/other' })];
+    const results = await Promise.allSettled(plans.map((one) => applyAdoption(cluster.client, one)));
+    expect(results.filter(({ status }) => status === 'rejected')).toMatchObject([
+      { reason: { message: expect.stringMatching(/another command.*Nothing was changed/) } },
+    ]);
+    expect(cluster.list(claims).filter(({ spec }) => spec?.volumeName === 'old')).toHaveLength(1);
   });
 
   it('is completed by a second run, after the first was killed before any one of its writes', async () => {

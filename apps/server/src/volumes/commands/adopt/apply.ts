@@ -1,10 +1,20 @@
+import { randomUUID } from 'node:crypto';
 import { posix } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type PersistentVolume, type Pod, resources, type StorageClass } from '#api';
 import { type ObjectClient } from '#client';
-import { controllerOf, type DeepReadonly, ignoring, type ObjectKey, objectKey, parseKey, UserError } from '#machinery';
+import {
+  controllerOf,
+  type DeepReadonly,
+  hasReason,
+  ignoring,
+  type ObjectKey,
+  objectKey,
+  parseKey,
+  UserError,
+} from '#machinery';
 import { isPodTerminal } from '#pods';
-import { areBound, localPath, volumeAnnotations } from '#volumes';
+import { areBound, localPath, reportedRecords, requestAnnotation, volumeAnnotations } from '#volumes';
 import { newPersistentVolume, parsePolicy, replicated, replicatedVolumes } from '#volumes/replicated';
 import { findPersistentVolume, readReservation } from '../../objects/bound-volumes';
 import { checkClaimQuotas } from '../../objects/claim-quotas';
@@ -12,6 +22,8 @@ import { listReplicatedVolumes } from '../../objects/list-objects';
 import { adoptionAnnotation, type AdoptionRecord, parseAdoption } from '../../unclaimed/read-claim-facts';
 import {
   askNode,
+  changedMeanwhile,
+  type Claim,
   createBoundClaim,
   deleteClaim,
   findClaim,
@@ -26,6 +38,8 @@ import { type AdoptionPlan } from './plan';
 
 /** Keeps an ended pod until the new claim exists. Otherwise its StatefulSet would create a claim of its own first. */
 const holdFinalizer = 'volumes.nestor.dev/adoption';
+/** Gets a new value with each adoption, so that the conditional write of a `nestor volume discard` at the same time fails. */
+const revivalAnnotation = 'volumes.nestor.dev/last-adoption';
 const claimProtection = 'kubernetes.io/pvc-protection';
 /** No other claim binds the volume while this is its `claimRef`. */
 const placeholder = { namespace: 'kube-system', name: 'unfinished-adoption' };
@@ -39,13 +53,23 @@ export async function applyAdoption(client: ObjectClient, plan: AdoptionPlan): P
     restore: () => adoption.restore(),
     record: () => adoption.record(),
     revive: () => adoption.revive(),
+    secure: () => adoption.secureLocalData(),
     release: () => adoption.release(),
     bind: () => adoption.bind(),
     finish: () => adoption.finish(),
   };
   const claim = { metadata: parseKey(plan.claim), spec: { resources: { requests: { storage: plan.size } } } };
-  if (plan.steps.includes('record')) await checkClaimQuotas(client, [claim]);
+  if (plan.steps.includes('record')) {
+    await checkClaimQuotas(client, [claim]);
+    requirePlannedClaim(plan, await findClaim(client, claim.metadata));
+  }
   for (const step of plan.steps) await steps[step]();
+}
+
+/** A claim that has taken the name since the plan is not the one that a person has agreed to replace. */
+function requirePlannedClaim({ claim, replaces }: AdoptionPlan, found: Claim | undefined): void {
+  if (found !== undefined && found.metadata?.uid !== replaces?.uid)
+    throw changedMeanwhile(`the claim ${claim} has been created`);
 }
 
 class LocalClusterAdoption {
@@ -79,11 +103,13 @@ class LocalClusterAdoption {
       throw new UserError(
         `the PersistentVolume ${this.volume.name} is being deleted; run the command again when it is gone`,
       );
-    // The plan may have waited for a confirmation, while another command gave the volume to a claim.
+    // Another command may have given the volume to a claim since the plan.
     const { namespace: ownerNamespace = '', name: ownerName } = existing?.spec?.claimRef ?? {};
     const owner = ownerName ? await findClaim(client, { namespace: ownerNamespace, name: ownerName }) : undefined;
     if (areBound(owner, existing))
       throw new UserError(`the volume ${this.volume.name} belongs to the claim ${ownerNamespace}/${ownerName} by now`);
+    const rival = changedMeanwhile(`another command has taken the volume ${this.volume.name}`);
+    if (parseAdoption(existing?.metadata?.annotations) !== undefined) throw rival;
     const storageClass = await this.chooseClass(existing?.spec?.storageClassName ?? old?.spec?.storageClassName);
     const [storageClassName, capacity] = [storageClass.metadata?.name, { storage: plan.size }];
     const claim = successorOf(key, old, {
@@ -109,15 +135,32 @@ class LocalClusterAdoption {
       claimRef: placeholder,
       persistentVolumeReclaimPolicy: 'Retain',
     };
+    let writing: Promise<unknown>;
     if (existing !== undefined) {
       const claimRef = { ...placeholder, uid: null, resourceVersion: null };
-      await this.patchVolume({ metadata: { annotations }, spec: { ...spec, claimRef } });
+      const metadata = { annotations, resourceVersion: existing.metadata?.resourceVersion };
+      writing = this.patchVolume({ metadata, spec: { ...spec, claimRef } });
     } else if (plan.data.kind === 'replicated') {
       const volume = newPersistentVolume(this.volume.name, spec, storageClass.parameters, annotations);
-      await client.create(resources.persistentVolumes, volume);
+      writing = client.create(resources.persistentVolumes, volume);
     } else {
-      await client.create(resources.persistentVolumes, await this.newLocalVolume(spec, annotations));
+      writing = client.create(resources.persistentVolumes, await this.newLocalVolume(spec, annotations));
     }
+    // Of two commands for one volume, only one gets past this write.
+    await writing.catch((error: unknown) => {
+      throw hasReason(error, 'AlreadyExists', 'Conflict', 'NotFound') ? rival : error;
+    });
+  }
+
+  /** `nestor volume discard` writes to the Node conditionally. So either its request is visible here, or it sees the PersistentVolume. */
+  async secureLocalData(): Promise<void> {
+    const { client, plan, volume } = this;
+    const patch = { metadata: { annotations: { [revivalAnnotation]: randomUUID() } } };
+    const node = await client.patch(resources.nodes, { namespace: '', name: plan.data.nodes[0]! }, 'merge', patch);
+    const isDiscarded = node.metadata?.annotations?.[requestAnnotation('discard', volume.name)] !== undefined;
+    if (!isDiscarded && Object.hasOwn(reportedRecords(node), volume.name)) return;
+    await client.delete(resources.persistentVolumes, volume);
+    throw this.expired();
   }
 
   async revive(): Promise<void> {
@@ -125,7 +168,8 @@ class LocalClusterAdoption {
     if (plan.replicatedVolume !== undefined)
       await ignoring(client.create(replicatedVolumes, plan.replicatedVolume), 'AlreadyExists');
     // The controller's writes are conditional, so it has either deleted the volume before this patch, or sees the patch.
-    const patch = { spec: { claim: plan.claim, deletedAt: null } };
+    const metadata = { annotations: { [revivalAnnotation]: randomUUID() } };
+    const patch = { metadata, spec: { claim: plan.claim, deletedAt: null } };
     const volume = await ignoring(client.patch(replicatedVolumes, this.volume, 'merge', patch), 'NotFound');
     if (volume !== undefined && !volume.spec.isDeleted) return;
     await client.delete(resources.persistentVolumes, this.volume);

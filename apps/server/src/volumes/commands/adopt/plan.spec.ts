@@ -133,20 +133,25 @@ describe('planAdoption', () => {
       { volume: 'replicated-u1', as: 'shop/other' },
       'record revive bind finish',
     ],
-    ['restores a deleted local volume', oneDeleted, undelete, 'restore record bind finish'],
+    ['restores a deleted local volume', oneDeleted, undelete, 'restore record secure bind finish'],
     [
       'creates a deleted namespace',
       { ...oneDeleted, namespaces: {} },
       undelete,
-      'namespace restore record bind finish',
+      'namespace restore record secure bind finish',
     ],
     [
       'replaces a new claim of that name',
       { ...oneDeleted, ...bound(3) },
       undelete,
-      'restore record release bind finish',
+      'restore record secure release bind finish',
     ],
-    ['takes the named one of several', twoDeleted, { ...undelete, volume: 'pvc-u1' }, 'restore record bind finish'],
+    [
+      'takes the named one of several',
+      twoDeleted,
+      { ...undelete, volume: 'pvc-u1' },
+      'restore record secure bind finish',
+    ],
     [
       'revives a deleted replicated volume',
       { replicatedVolumes: [object('pvc-u1', 1, day(2))] },
@@ -191,7 +196,10 @@ describe('planAdoption', () => {
     ['a smaller size', forgotten, { volume: 'pvc-u2', size: '20Mi' }, 'needs --size 1Gi'],
     ['a size that is no quantity', forgotten, { volume: 'pvc-u2', size: 'big' }, 'cannot create a volume of big'],
   ])('refuses %s', (_, change, request, text) => {
-    expect(planAdoption(facts(change, request))).toEqual({ refusal: expect.stringContaining(text) });
+    expect(planAdoption(facts(change, request))).toMatchObject({
+      kind: 'refusal',
+      message: expect.stringContaining(text),
+    });
   });
 });
 
@@ -213,6 +221,9 @@ describe('planDiscard', () => {
       'VolumeSnapshot',
     ],
   ])('refuses %s', (_, change, volume, text) => {
-    expect(planDiscard(facts(change), volume)).toEqual({ refusal: expect.stringContaining(text) });
+    expect(planDiscard(facts(change), volume)).toMatchObject({
+      kind: 'refusal',
+      message: expect.stringContaining(text),
+    });
   });
 });

@@ -1,5 +1,6 @@
 import { someOf } from '#cluster';
-import { errorMessage } from '#machinery';
+import { errorMessage, terminalText } from '#machinery';
+import { type Plan, type Refusal, refuse } from '#plans';
 import { type UnclaimedData } from '#servers-api';
 import {
   adoptedSpec,
@@ -35,13 +36,15 @@ export interface AdoptionFacts extends ClaimFacts {
  * - `restore` ends the retention of a local volume on its node.
  * - `record` creates or reserves the PersistentVolume, with an annotation from which a later run continues.
  * - `revive` creates the ReplicatedVolume, or removes its `deletedAt`.
+ * - `secure` makes sure that no other command has asked the node to discard a local volume.
  * - `release` sets the volume of the existing claim to `Retain`, and deletes that claim and its pods.
  * - `bind` creates the claim.
  * - `finish` lets the pods start again, and removes the annotation.
  */
-export type AdoptionStep = 'namespace' | 'restore' | 'record' | 'revive' | 'release' | 'bind' | 'finish';
+export type AdoptionStep = 'namespace' | 'restore' | 'record' | 'revive' | 'secure' | 'release' | 'bind' | 'finish';
 
-export interface AdoptionPlan {
+export interface AdoptionPlan extends Plan {
+  readonly kind: 'adopt';
   readonly data: UnclaimedData;
   /** `namespace/name` */
   readonly claim: string;
@@ -53,12 +56,6 @@ export interface AdoptionPlan {
   /** The team that would get the data only because its namespace has the name of an earlier one. A person must confirm that. */
   readonly heir?: string;
   readonly steps: readonly AdoptionStep[];
-  /** The plan in words. */
-  readonly lines: readonly string[];
-}
-
-interface Refusal {
-  readonly refusal: string;
 }
 
 /** For data that version 0.2.0 has left without its size. */
@@ -68,23 +65,25 @@ const DEFAULT_SIZE = '1Gi';
 export function planAdoption(facts: AdoptionFacts): AdoptionPlan | Refusal {
   const all = findUnclaimedData(facts);
   const data = chooseData(all, facts);
-  if ('refusal' in data) return data;
+  if (data.kind === 'refusal') return data;
   const { volume, state, kind, nodes } = data;
   const claim = facts.request.as ?? data.claim;
-  if (claim === undefined) return { refusal: `the volume ${volume} does not know its claim; name one with --as` };
+  if (claim === undefined)
+    return refuse('no-claim', `the volume ${volume} does not know its claim; name one with --as`);
   if ((state === 'adopting' || state === 'superseded') && claim !== data.claim)
-    return { refusal: `the volume ${volume} belongs to the claim ${data.claim}; run the command without --as` };
+    return refuse('has-claim', `the volume ${volume} belongs to the claim ${data.claim}; run the command without --as`);
   const rival = all.find((one) => one !== data && one.state === 'adopting' && one.claim === claim);
   if (rival !== undefined)
-    return { refusal: `the claim ${claim} is half replaced; run nestor volume adopt ${rival.volume}` };
+    return refuse('half-replaced', `the claim ${claim} is half replaced; run nestor volume adopt ${rival.volume}`);
   const readyNodes = nodes.filter((node) => facts.readyNodes.includes(node));
   if (readyNodes.length === 0 && state !== 'adopting')
-    return {
-      refusal: `no ready machine has the data of ${volume}${nodes.length > 0 ? `; bring ${someOf(nodes)} back` : ''}`,
-    };
+    return refuse(
+      'not-ready',
+      `no ready machine has the data of ${volume}${nodes.length > 0 ? `; bring ${someOf(nodes)} back` : ''}`,
+    );
   const [namespace = ''] = claim.split('/');
   if (facts.namespaces[namespace] === 'Terminating')
-    return { refusal: `the namespace ${namespace} is being deleted; run the command again when it is gone` };
+    return refuse('terminating', `the namespace ${namespace} is being deleted; run the command again when it is gone`);
 
   const current = facts.claims.find(({ name }) => name === claim);
   const isBound = facts.persistentVolumes.some(({ name, isBound }) => name === volume && isBound);
@@ -93,16 +92,17 @@ export function planAdoption(facts: AdoptionFacts): AdoptionPlan | Refusal {
   let replicatedVolume: ReplicatedVolume | undefined;
   try {
     if (storageBytes(size) < storageBytes(data.size))
-      return { refusal: `the volume ${volume} needs --size ${data.size} or more` };
+      return refuse('too-small', `the volume ${volume} needs --size ${data.size} or more`);
     replicatedVolume =
       kind === 'replicated' ? newObject({ ...data, nodes: readyNodes, claim, size }, facts) : undefined;
   } catch (error) {
-    return { refusal: `cannot create a volume of ${size}: ${errorMessage(error)}` };
+    return refuse('invalid-size', `cannot create a volume of ${size}: ${errorMessage(error)}`);
   }
   const steps: AdoptionStep[] = [];
   if (facts.namespaces[namespace] === undefined) steps.push('namespace');
   if (kind === 'local' && data.deletedAt !== undefined) steps.push('restore');
   if (state !== 'adopting') steps.push('record');
+  if (kind === 'local' && state !== 'adopting') steps.push('secure');
   if (kind === 'replicated') steps.push('revive');
   if (replaces !== undefined) steps.push('release');
   steps.push('bind', 'finish');
@@ -113,7 +113,9 @@ export function planAdoption(facts: AdoptionFacts): AdoptionPlan | Refusal {
     ({ name, createdAt }) => hadThisNamespace && name === namespace && claimTime < Date.parse(createdAt),
   )?.team;
   const plan = { data, claim, size, replicatedVolume, replaces, heir, steps };
-  return { ...plan, lines: describe(plan, all, facts) };
+  const question = heir ? `Give this data to the team ${heir}?` : replaces && 'Replace the claim?';
+  const reliesOn = { steps, replacedUid: replaces?.uid, deletedAt: data.deletedAt };
+  return { kind: 'adopt', ...plan, lines: describe(plan, all, facts), reliesOn, question, asksScripts: true };
 }
 
 function chooseData(all: readonly UnclaimedData[], facts: AdoptionFacts): UnclaimedData | Refusal {
@@ -125,7 +127,7 @@ function chooseData(all: readonly UnclaimedData[], facts: AdoptionFacts): Unclai
       user === undefined
         ? `no machine reports data of a volume ${volume}`
         : `the claim ${user} has the volume ${volume}`;
-    return all.find((data) => data.volume === volume) ?? { refusal: `${cause}; ${hint}` };
+    return all.find((data) => data.volume === volume) ?? refuse('no-data', `${cause}; ${hint}`);
   }
   const named = all.filter((data) => data.volume === (volume ?? data.volume));
   const begun = named.find(({ state, claim }) => state === 'adopting' && claim === as);
@@ -138,14 +140,17 @@ function chooseData(all: readonly UnclaimedData[], facts: AdoptionFacts): Unclai
     ? former.filter(({ state }) => state !== 'released')
     : former;
   const chosen = begun ?? deleted[0];
-  if (chosen === undefined) return { refusal: `no data of a deleted claim ${deletedClaim} is retained; ${hint}` };
+  if (chosen === undefined) return refuse('no-data', `no data of a deleted claim ${deletedClaim} is retained; ${hint}`);
   if (begun !== undefined || deleted.length === 1) return chosen;
   // The latest one is often the empty claim that a controller has created after the mistake.
   const commands = deleted.map(
     (data) =>
       `\n  nestor volume undelete ${deletedClaim} --volume ${data.volume}  # ${data.state} ${data.deletedAt ?? ''}`,
   );
-  return { refusal: `${deleted.length} deleted claims had the name ${deletedClaim}; choose one:${commands.join('')}` };
+  return refuse(
+    'ambiguous',
+    `${deleted.length} deleted claims had the name ${deletedClaim}; choose one:${commands.join('')}`,
+  );
 }
 
 /** Undefined if the volume has its object. */
@@ -168,7 +173,7 @@ function newObject(
   return { ...volume, spec: { ...volume.spec, ...start, policy, standbys } };
 }
 
-function describe(plan: Omit<AdoptionPlan, 'lines'>, all: readonly UnclaimedData[], facts: AdoptionFacts): string[] {
+function describe(plan: Omit<AdoptionPlan, keyof Plan>, all: readonly UnclaimedData[], facts: AdoptionFacts): string[] {
   const { data, claim, size, replaces, heir, steps } = plan;
   const pods = facts.pods.filter((pod) => pod.claim === claim && replaces !== undefined);
   const names = (isControlled: boolean): string =>
@@ -179,7 +184,8 @@ function describe(plan: Omit<AdoptionPlan, 'lines'>, all: readonly UnclaimedData
   return [
     steps.includes('namespace') && `Creates the namespace ${claim.split('/')[0]}.`,
     replaces && `Deletes the claim ${claim}.`,
-    oldVolume && `Keeps its data in the volume ${oldVolume}, until you run nestor volume discard ${oldVolume}.`,
+    oldVolume &&
+      `Keeps its data in the volume ${oldVolume}, until you run nestor volume discard ${oldVolume}. To bring it back: nestor volume adopt ${oldVolume}`,
     names(true) && `Deletes the pods ${names(true)}, which their controllers replace.`,
     names(false) && `Deletes the pods ${names(false)}, and creates those again that have not ended.`,
     `Creates the claim ${claim} of ${size}, with the data of the volume ${data.volume} on ${someOf(data.nodes)}.`,
@@ -187,5 +193,7 @@ function describe(plan: Omit<AdoptionPlan, 'lines'>, all: readonly UnclaimedData
       `Warning: the data may be from an earlier namespace of this name. The team ${heir} will be able to read it.`,
     later && `The volume ${later.volume} has later data of this claim.`,
     data.state !== 'deleted' && down.length > 0 && `Not ready, and may have later data: ${someOf(down)}.`,
-  ].filter((line): line is string => Boolean(line));
+  ]
+    .filter((line): line is string => Boolean(line))
+    .map(terminalText);
 }

@@ -4,7 +4,9 @@ import { ignoring, objectKey, parseKey, terminalText, UserError } from '#machine
 import { newPersistentVolume, replicatedVolumes } from '#volumes/replicated';
 import { readReservation } from '../../objects/bound-volumes';
 import { checkClaimQuotas } from '../../objects/claim-quotas';
+import { deletePodsAtOnce } from '../../objects/claim-users';
 import {
+  changedMeanwhile,
   createBoundClaim,
   deleteClaim,
   findVolume,
@@ -32,6 +34,7 @@ export async function applyMigration(
     record: () => createPersistentVolume(client, collected, record),
     release: async () => {
       await retainVolume(client, spec.source?.localVolume ?? '');
+      await deletePodsAtOnce(client, collected.endedPods);
       await deleteClaim(client, key, plan.oldClaimUid);
     },
     create: () => ignoring(client.create(replicatedVolumes, plan.volume), 'AlreadyExists'),
@@ -81,7 +84,9 @@ async function createPersistentVolume(
   const reservation = await readReservation(client, spec.claimRef.namespace);
   const annotations = { ...reservation, [migrationAnnotation]: JSON.stringify(record) };
   const persistent = newPersistentVolume(record.volume.metadata.name, spec, facts.classParameters, annotations);
-  await client.create(resources.persistentVolumes, persistent);
+  // The name has the old claim's UID, so of two commands for one claim, only one gets past this write.
+  if (!(await ignoring(client.create(resources.persistentVolumes, persistent), 'AlreadyExists')))
+    throw changedMeanwhile(`another command has begun to migrate ${facts.claim}`);
 }
 
 function awaitCopy(client: ObjectClient, { volume: { metadata, spec } }: MigrationPlan): Promise<void> {

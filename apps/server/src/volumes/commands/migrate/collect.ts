@@ -1,4 +1,4 @@
-import { type PersistentVolume, resources } from '#api';
+import { type PersistentVolume, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
   type AdministratorOptions,
@@ -8,12 +8,14 @@ import {
   readServerIdentity,
   serverDirectory,
 } from '#cluster';
-import { type DeepReadonly, formatKey, ignoring, isConditionTrue, type ObjectKey } from '#machinery';
+import { type DeepReadonly, formatKey, ignoring, isConditionTrue, type ObjectKey, objectKey } from '#machinery';
+import { isPodTerminal } from '#pods';
 import { operations } from '#servers-api/operations';
 import { areBound, claimIdentity, isVolumeOf, reportedRecords, whySuperseded } from '#volumes';
 import { replicated } from '#volumes/replicated';
 import { localVolumeOf, readPoolRoom } from '../../objects/cluster-volumes';
 import { askServer } from '../../../machine/supervisor-client';
+import { commandToStop, holdsClaimAfterEnd } from '../../objects/claim-users';
 import { type Claim, findClaim, listClaimUsers } from '../../objects/claims';
 import { type LocalSource, type MigrationFacts, type MigrationPlan, planMigration } from './plan';
 
@@ -34,6 +36,7 @@ export interface CollectedMigration {
   readonly record?: MigrationRecord;
   readonly oldClaim?: Claim;
   readonly oldVolume?: DeepReadonly<PersistentVolume>;
+  readonly endedPods: readonly DeepReadonly<Pod>[];
 }
 
 export async function collectMigration(
@@ -41,7 +44,7 @@ export async function collectMigration(
   key: ObjectKey,
   options: MigrateOptions,
 ): Promise<CollectedMigration> {
-  const [{ items }, oldClaim, storageClass, [user]] = await Promise.all([
+  const [{ items }, oldClaim, storageClass, pods] = await Promise.all([
     client.list(resources.persistentVolumes),
     findClaim(client, key),
     ignoring(client.get(resources.storageClasses, { namespace: '', name: options.class }), 'NotFound'),
@@ -53,6 +56,8 @@ export async function collectMigration(
     .flatMap(({ metadata }) => metadata?.annotations?.[migrationAnnotation] ?? [])
     .map((text) => JSON.parse(text) as MigrationRecord);
   const oldVolume = items.find((volume) => areBound(oldClaim, volume));
+  const user = pods.find((pod) => !isPodTerminal(pod));
+  const endedPods = pods.filter(holdsClaimAfterEnd);
   const factsWith = (local: LocalSource | undefined): MigrationFacts => ({
     claim: formatKey(key.namespace, key.name),
     className: options.class,
@@ -63,15 +68,16 @@ export async function collectMigration(
       size: oldClaim.spec?.resources?.requests?.storage ?? '0',
       isReplicated: oldVolume?.spec?.csi?.driver === replicated.driver,
       local,
-      user: user?.metadata?.name,
+      user: user && { name: objectKey(user).name, stopCommand: commandToStop(user) },
+      endedPods: endedPods.map((pod) => objectKey(pod).name),
     },
     begun: record,
   });
   let source = oldVolume && oldClaim && (await readSource(client, oldVolume, oldClaim));
   // Measuring can take minutes, so every other check comes first.
-  if (source !== undefined && record === undefined && !('refusal' in planMigration(factsWith(source))))
+  if (source !== undefined && record === undefined && planMigration(factsWith(source)).kind !== 'refusal')
     source = { ...source, neededBytes: await measure(options, source) };
-  return { facts: factsWith(source), record, oldClaim, oldVolume };
+  return { facts: factsWith(source), record, oldClaim, oldVolume, endedPods };
 }
 
 async function readSource(

@@ -1,4 +1,5 @@
 import { errorMessage, formatBytes } from '#machinery';
+import { type Plan, type Refusal, refuse } from '#plans';
 import {
   migratedPrefix,
   newPersistentVolume,
@@ -23,8 +24,10 @@ export interface MigrationFacts {
     readonly isReplicated?: boolean;
     /** Its volume of `local-path`. */
     readonly local?: LocalSource;
-    /** The name of a pod that uses it. */
-    readonly user?: string;
+    /** A pod that names the claim and has not ended, and the command that stops it. */
+    readonly user?: { readonly name: string; readonly stopCommand: string };
+    /** The names of ended pods that would keep the claim from being deleted. */
+    readonly endedPods?: readonly string[];
   };
   /** An earlier run of the command has recorded this, and has not finished. */
   readonly begun?: Pick<MigrationPlan, 'oldClaimUid' | 'volume'>;
@@ -45,7 +48,7 @@ export interface LocalSource {
 /**
  * Each step can be repeated.
  * - `record` creates the new PersistentVolume, with an annotation from which a later run continues.
- * - `release` sets the old volume to `Retain`, and deletes the old claim. From then on no pod can write to the old files.
+ * - `release` sets the old volume to `Retain`, and deletes the old claim and its ended pods. From then on no pod can write to the old files.
  * - `create` creates the ReplicatedVolume, whose primary copies the files.
  * - `bind` creates the new claim.
  * - `expand` raises the size of a claim that was too small.
@@ -53,31 +56,36 @@ export interface LocalSource {
  */
 export type MigrationStep = 'record' | 'release' | 'create' | 'bind' | 'expand' | 'finish';
 
-export interface MigrationPlan {
+export interface MigrationPlan extends Plan {
+  readonly kind: 'migrate';
   readonly oldClaimUid: string;
   readonly volume: ReplicatedVolume;
   readonly steps: readonly MigrationStep[];
 }
 
 /** The class of a claim cannot change, so the plan creates the claim anew. It deletes no data. */
-export function planMigration(facts: MigrationFacts): MigrationPlan | { readonly refusal: string } {
+export function planMigration(facts: MigrationFacts): MigrationPlan | Refusal {
   const { claim, className, classParameters, current, begun } = facts;
-  const inUse = { refusal: `the pod ${current?.user} uses the claim; scale its workload to 0, or delete it` };
+  const inUse = refuse(
+    'in-use',
+    `the pod ${current?.user?.name} uses the claim; first run: ${current?.user?.stopCommand}`,
+  );
   if (begun !== undefined) {
     const hasOldClaim = current?.uid === begun.oldClaimUid;
     if (hasOldClaim && current.user !== undefined) return inUse;
     const steps: MigrationStep[] = hasOldClaim ? ['release', 'create', 'bind'] : ['create', 'bind'];
     if (facts.size !== undefined) steps.push('expand');
-    return { oldClaimUid: begun.oldClaimUid, volume: begun.volume, steps: [...steps, 'finish'] };
+    return describe(facts, begun, [...steps, 'finish']);
   }
-  if (current === undefined) return { refusal: `there is no claim ${claim}` };
-  if (current.isReplicated) return { refusal: `the claim ${claim} is replicated already` };
+  if (current === undefined) return refuse('no-claim', `there is no claim ${claim}`);
+  if (current.isReplicated) return refuse('replicated', `the claim ${claim} is replicated already`);
   const { local, uid } = current;
-  if (local === undefined) return { refusal: `the claim ${claim} is not bound to a volume of local-path` };
+  if (local === undefined) return refuse('not-local', `the claim ${claim} is not bound to a volume of local-path`);
   if (classParameters === undefined)
-    return {
-      refusal: `there is no StorageClass ${className} for replicated volumes; the setting replicatedVolumes creates one`,
-    };
+    return refuse(
+      'no-class',
+      `there is no StorageClass ${className} for replicated volumes; the setting replicatedVolumes creates one`,
+    );
   if (current.user !== undefined) return inUse;
   const storage = facts.size ?? current.size;
   let volume: ReplicatedVolume;
@@ -85,11 +93,14 @@ export function planMigration(facts: MigrationFacts): MigrationPlan | { readonly
     const persistent = newPersistentVolume(migratedPrefix + uid, { capacity: { storage } }, classParameters);
     volume = newReplicatedVolume(persistent, { claim, primary: local.node, source: { localVolume: local.name } });
   } catch (error) {
-    return { refusal: `cannot create a volume of ${storage} in the class ${className}: ${errorMessage(error)}` };
+    return refuse(
+      'invalid-size',
+      `cannot create a volume of ${storage} in the class ${className}: ${errorMessage(error)}`,
+    );
   }
   const refusal = checkSource(local, volume);
-  if (refusal !== undefined) return { refusal };
-  return { oldClaimUid: uid, volume, steps: ['record', 'release', 'create', 'bind', 'finish'] };
+  if (refusal !== undefined) return refuse('unusable-source', refusal);
+  return describe(facts, { oldClaimUid: uid, volume }, ['record', 'release', 'create', 'bind', 'finish']);
 }
 
 function checkSource(local: LocalSource, { spec }: ReplicatedVolume): string | undefined {
@@ -104,10 +115,27 @@ function checkSource(local: LocalSource, { spec }: ReplicatedVolume): string | u
   return undefined;
 }
 
-export function describeMigration({ volume: { metadata, spec }, steps }: MigrationPlan): string[] {
-  return [
-    ...(steps.includes('release') ? [`Deletes the claim ${spec.claim}, and creates it again.`] : []),
-    `Copies its files on ${spec.primary} to the replicated volume ${metadata.name}.`,
-    `Keeps the old files, in the volume ${spec.source?.localVolume}.`,
-  ];
+function describe(
+  { current }: MigrationFacts,
+  { oldClaimUid, volume }: Pick<MigrationPlan, 'oldClaimUid' | 'volume'>,
+  steps: readonly MigrationStep[],
+): MigrationPlan {
+  const { metadata, spec } = volume;
+  const oldVolume = spec.source?.localVolume;
+  const replacesClaim = steps.includes('release');
+  const endedPods = replacesClaim ? (current?.endedPods ?? []) : [];
+  return {
+    kind: 'migrate',
+    oldClaimUid,
+    volume,
+    steps,
+    lines: [
+      ...(replacesClaim ? [`Deletes the claim ${spec.claim}, and creates it again.`] : []),
+      `Copies its files on ${spec.primary} to the replicated volume ${metadata.name}.`,
+      `Keeps the old files, in the volume ${oldVolume}. To bring them back: nestor volume adopt ${oldVolume}`,
+    ],
+    deletes: endedPods.map((name) => ({ what: `the ended pod ${name}, with its log` })),
+    reliesOn: { oldClaimUid, steps, bytes: spec.bytes },
+    question: replacesClaim ? 'Migrate the claim?' : undefined,
+  };
 }

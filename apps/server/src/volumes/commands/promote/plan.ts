@@ -1,7 +1,7 @@
 import { formatTime } from '#machinery';
-import { describeAge, freshestCopy, isPrimaryLost, replicated } from '#volumes/replicated';
-import { type Refusal, refuse } from '../../../machine/outcome';
-import { type GroupFacts, type MovePlan } from '../volume-move';
+import { type Refusal, refuse } from '#plans';
+import { describeAge, freshestCopy, isPrimaryLost, replicated, volumeArgument } from '#volumes/replicated';
+import { type GroupFacts, identifyGroup, type MovePlan } from '../volume-move';
 
 export interface PromotePlan extends MovePlan {
   readonly kind: 'promote';
@@ -28,9 +28,16 @@ export function planPromote(facts: GroupFacts, to?: string): PromotePlan | Refus
   // A copy is reported as current for two intervals after the primary's last confirmation.
   const asOf = now - (copy.ageMs || 3 * replicated.intervalMs);
   const lines = [
-    `The copy of ${claims} on ${copy.node} is ${describeAge(copy.ageMs)}.`,
-    `Writes after ${formatTime(asOf)} may be missing. If the disk of ${primary} still has them, they are kept in a snapshot.`,
+    `This continues ${claims} from the copy on ${copy.node}, and deletes its pods on ${primary}.`,
     ...(copy.isDamaged ? [`Warning: some files of that copy cannot be read, so check the data afterwards.`] : []),
   ];
-  return { kind: 'promote', move: { to: copy.node, isForced: true, asOf: formatTime(asOf) }, asOf, lines };
+  // A copy only gets newer within a generation, so a later run loses no more than these notes say.
+  const notes = [
+    `The copy of ${claims} on ${copy.node} is ${describeAge(copy.ageMs)}.`,
+    `Writes after ${formatTime(asOf)} may be missing. If the disk of ${primary} still has them, they are kept in a snapshot.`,
+    `When ${primary} is back, nestor volume snapshots ${volumeArgument(volume)} lists that snapshot.`,
+  ];
+  const move = { to: copy.node, isForced: true, asOf: formatTime(asOf) };
+  const consent = { reliesOn: identifyGroup(group), question: 'Promote this copy?', asksScripts: true };
+  return { kind: 'promote', ...consent, move, notes, asOf, lines };
 }

@@ -1,4 +1,5 @@
-import { durationMs, formatTime } from '#machinery';
+import { durationMs, formatTime, parseKey } from '#machinery';
+import { type Refusal, refuse } from '#plans';
 import {
   hasIntactCopy,
   isPrimaryLost,
@@ -8,8 +9,7 @@ import {
   snapshotCopies,
   volumeArgument,
 } from '#volumes/replicated';
-import { type Refusal, refuse } from '../../../machine/outcome';
-import { type GroupFacts, type MovePlan } from '../volume-move';
+import { type GroupFacts, identifyGroup, type MovePlan } from '../volume-move';
 
 export interface RollbackPlan extends MovePlan {
   readonly kind: 'rollback';
@@ -64,13 +64,14 @@ export function planRollback(
   if (bare !== undefined)
     return refuse(
       'bare-pod',
-      `the pod ${bare.name} uses the data, and no controller would replace it; delete it first`,
+      `the pod ${bare.name} uses the data, and no controller would replace it; delete it first: kubectl -n ${parseKey(claim).namespace} delete pod ${bare.name}`,
     );
 
   const snapshots = Object.fromEntries(
     group.flatMap(({ metadata }, index) => (parts[index] ? [[metadata.name, parts[index].snapshot]] : [])),
   );
   const claimsOf = (some: readonly ReplicatedVolume[]): string => some.map(({ spec }) => spec.claim).join(', ');
+  const kept = `before-rollback-${volume.spec.generation + 1}`;
   const lines = [
     `This returns ${claimsOf(group.filter((one) => !others.includes(one)))} to the snapshot of ${formatTime(timeOf(wanted))}, on ${to}.`,
     ...(wanted.kind === 'kept'
@@ -78,13 +79,15 @@ export function planRollback(
       : []),
     isForced
       ? `Later writes are kept in a snapshot, as far as a disk still has them.`
-      : `The present state is kept as the snapshot before-rollback-${volume.spec.generation + 1}.`,
+      : `The present state is kept as the snapshot ${kept}. To bring it back: nestor volume rollback ${volumeArgument(volume)} ${kept}`,
     ...(pods.length > 0 ? [`It restarts the pods ${pods.map(({ name }) => name).join(', ')}.`] : []),
     ...(others.length > 0
       ? [`Warning: they also use ${claimsOf(others)}, which has no snapshot of that moment, and stays as it is.`]
       : []),
   ];
-  return { kind: 'rollback', move: { to, snapshots, ...(isForced && { isForced }) }, lines };
+  const move = { to, snapshots, ...(isForced && { isForced }) };
+  const reliesOn = { move, group: identifyGroup(group) };
+  return { kind: 'rollback', move, lines, reliesOn, question: 'Roll back?', asksScripts: true };
 }
 
 /**

@@ -1,12 +1,4 @@
-import { UserError } from '#machinery';
-
-/** The result of a plan if the command must not run. Nothing has been changed. */
-export interface Refusal<Reason extends string = string> {
-  readonly kind: 'refusal';
-  readonly reason: Reason;
-  /** What is wrong, and what to do next. */
-  readonly message: string;
-}
+import { type Deletion } from '#plans';
 
 /** Data of which a server may have the last copy. */
 export interface DataItem {
@@ -30,16 +22,6 @@ export interface DataItem {
   readonly name?: string;
 }
 
-export function refuse<Reason extends string>(reason: Reason, message: string): Refusal<Reason> {
-  return { kind: 'refusal', reason, message };
-}
-
-/** @throws UserError if the outcome of a plan is a refusal */
-export function unlessRefused<Outcome extends { readonly kind: string }>(outcome: Outcome): Exclude<Outcome, Refusal> {
-  if (outcome.kind === 'refusal' && 'message' in outcome) throw new UserError(String(outcome.message));
-  return outcome as Exclude<Outcome, Refusal>;
-}
-
 export function describeItem({ kind, volume, claim, snapshot, name: given, isUnbound }: DataItem): string {
   if (isUnbound)
     return `the local volume ${volume}, which has no claim${claim ? `; it has former files of ${claim}` : ''}`;
@@ -54,4 +36,13 @@ export function describeItem({ kind, volume, claim, snapshot, name: given, isUnb
     'deleted-claim': `the retained data of the deleted claim ${name}`,
   };
   return descriptions[kind];
+}
+
+/** Backups have the present data of claims. They have neither snapshots nor data without a claim. */
+export function toDeletion(item: DataItem): Deletion {
+  const { kind, claim, isUnbound } = item;
+  const what = describeItem(item);
+  if (kind === 'held-volume') return { what, wayBack: 'nestor server backup restore <backup> --node <machine>' };
+  if (claim === undefined || isUnbound || (kind !== 'local-volume' && kind !== 'only-copy')) return { what };
+  return { what, wayBack: `nestor server backup restore <backup> --claim ${claim} --overwrite, if a backup has it` };
 }

@@ -1,0 +1,34 @@
+import { countOf } from '#machinery';
+import { type Plan } from '#plans';
+import { alignColumns } from '#terminal';
+import { type ClaimStep } from './claims';
+import { CLAIMS } from './object-rules';
+import { describeObject } from './plan';
+
+/** @param savedAt the time of the backup */
+export function describeRestore(
+  steps: readonly ClaimStep[],
+  savedAt: string,
+  { overwrite, toNode }: { overwrite: boolean; toNode?: string },
+): Plan {
+  const lines = [alignColumns(steps.map((step) => [step.action, describeObject(step), step.note ?? '']))];
+  if (toNode !== undefined && !steps.some(({ transfer }) => transfer))
+    lines.unshift('--to-node has no effect, because no data of a volume is restored.');
+  if (!overwrite && steps.some(({ action }) => action === 'keep'))
+    lines.push('Objects that exist are kept. --overwrite replaces them.');
+  const changed = steps.filter(({ action }) => action === 'replace' || action === 'fill');
+  const objects = changed.filter(({ saved }) => saved.resource !== CLAIMS);
+  const deletes = steps.flatMap((step) => step.deletes ?? []);
+  if (objects.length > 0)
+    deletes.push({
+      what: `the present contents of ${countOf(objects.length, 'object')} marked "replace"`,
+      wayBack: 'only from a later backup, which nestor server backup takes now',
+    });
+  return {
+    kind: 'restore-part',
+    lines,
+    deletes,
+    reliesOn: { savedAt, uids: changed.map(({ existing }) => existing?.metadata?.uid) },
+    question: deletes.length > 0 ? 'Restore, and replace this data?' : undefined,
+  };
+}
