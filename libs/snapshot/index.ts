@@ -21,6 +21,7 @@ export {
   describeSnapshots,
   draftFile,
   existingSnapshotFile,
+  findNamedSnapshots,
   isSnapshotName,
   removeAbandonedDrafts,
   snapshotFile,

@@ -5,7 +5,7 @@ export { type RunOptions, withOneOff } from './src/attach/one-off';
 export { runOnce, type RunTerminal } from './src/attach/run';
 export { upUntilExit, waitForExits } from './src/attach/wait';
 export { down, type DownOptions } from './src/control/down';
-export { kill, restart, rm, start, stop } from './src/control/lifecycle';
+export { kill, type RemoveOptions, restart, rm, start, stop } from './src/control/lifecycle';
 export { copyFiles, type CopyOptions, parseCopy } from './src/files/cp';
 export { type ImportOptions, importVolumes } from './src/files/import-volumes';
 export { selectWatched, watch } from './src/files/watch';

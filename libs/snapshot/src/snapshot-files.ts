@@ -57,11 +57,16 @@ export async function describeSnapshots() {
   return snapshots;
 }
 
-/** Deletes snapshots by name. If one does not exist, none is deleted. */
-export async function deleteSnapshots(names: readonly string[], onDeleted: (file: string) => void): Promise<void> {
+/** The files of snapshots that have a name. @throws UserError if one does not exist */
+export async function findNamedSnapshots(names: readonly string[]): Promise<string[]> {
   const path = names.find((name) => !isSnapshotName(name));
   if (path !== undefined) throw new UserError(`${path} is not the name of a snapshot; nestor snapshot list shows them`);
-  for (const file of new Set(await Promise.all(names.map(existingSnapshotFile)))) {
+  return [...new Set(await Promise.all(names.map(existingSnapshotFile)))];
+}
+
+/** Deletes files of `findNamedSnapshots`, and the drafts that killed saves have left beside them. */
+export async function deleteSnapshots(files: readonly string[], onDeleted: (file: string) => void): Promise<void> {
+  for (const file of files) {
     await rm(file);
     onDeleted(file);
   }

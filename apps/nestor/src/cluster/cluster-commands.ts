@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { dataDir, outputOption } from '../options/common-options';
+import { dataDir, outputOption, withPlanOptions } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 import { integer, seconds } from '../options/parsers';
 
@@ -83,8 +83,7 @@ export function addClusterCommands(root: Command): void {
       '\nSettings are environment variables (docs/reference/configuration.md). DNS__LISTEN_ADDRESS is LISTEN_ADDRESS for dns alone.',
     )
     .action(lazyCommand(async () => (await import('./run.js')).runComponents));
-  root
-    .command('down')
+  withPlanOptions(root.command('down'))
     .description('stop the control plane; containers keep running')
     .addOption(dataDir())
     .option('--purge', 'also remove containers, networks, packet filter rules and all data', false)

@@ -43,6 +43,16 @@ afterEach(() => {
   rmSync(root, { recursive: true, force: true });
 });
 
+it('names the volumes in a dry run of a purge, and deletes nothing', async () => {
+  create({ ...cluster, 'nodes/a/local-volumes/pvc-1/note': '' });
+  const before = everything();
+  const log = jest.spyOn(console, 'log').mockImplementation(() => undefined);
+  await down({ dataDir: root, purge: true, timeout: 1, dryRun: true });
+  expect(log.mock.calls.join()).toMatch(/pvc-1.*nestor snapshot restore[^]*dry run/);
+  expect(everything()).toEqual(before);
+  log.mockRestore();
+});
+
 describe.each<[string, Record<string, string>]>([
   ['a project', { '.git/HEAD': '', 'nestor.log': '' }],
   ['folders with the names of ours', { 'images/logo.png': '', 'nodes/a/index.ts': '', 'store/index.ts': '' }],

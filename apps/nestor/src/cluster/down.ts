@@ -13,20 +13,64 @@ import {
   stopHolder,
 } from '#cluster';
 import { systemClock, UserError } from '#machinery';
+import { type Plan, type PlanFlags, runPlan } from '#plans';
+import { terminalDialog } from '#terminal';
+import { type ClusterData, listDeletions, readClusterData } from './cluster-data';
+
+interface DownOptions extends PlanFlags {
+  readonly dataDir: string;
+  readonly purge: boolean;
+  readonly timeout: number;
+}
+
+interface PurgeFacts {
+  readonly contents: DirectoryContents;
+  readonly data: ClusterData;
+}
 
 /**
  * Stops the control plane. With `purge`, also removes everything that `up` created. Succeeds if no cluster is running.
  * @throws UserError if the process has not stopped after `timeout` seconds. With `purge` it is killed instead, since its data is removed anyway.
  */
-export async function down(options: { dataDir: string; purge: boolean; timeout: number }): Promise<void> {
+export async function down(options: DownOptions): Promise<void> {
   const directory = dataDirectory(options.dataDir);
-  if (options.purge && statSync(directory.root, { throwIfNoEntry: false }) === undefined) {
+  await runPlan(terminalDialog, options, {
+    collect: () => collectPurge(directory, options),
+    plan: (facts) => planDown(directory, facts, options),
+    apply: (_, facts) => applyDown(directory, facts?.contents, options),
+    isQuiet: true,
+  });
+}
+
+/** Undefined unless there is a directory to purge. */
+async function collectPurge(directory: DataDirectory, { purge }: DownOptions): Promise<PurgeFacts | undefined> {
+  if (!purge || statSync(directory.root, { throwIfNoEntry: false }) === undefined) return undefined;
+  return { contents: await contentsToPurge(directory), data: await readClusterData(directory) };
+}
+
+function planDown({ root }: DataDirectory, facts: PurgeFacts | undefined, { purge }: DownOptions): Plan {
+  if (!purge) return { kind: 'down', lines: [`This stops the control plane in ${root}. Containers and data stay.`] };
+  const lines = [
+    `This stops the cluster in ${root}, and removes its containers, networks, images and kubectl context.`,
+  ];
+  const deletes = facts === undefined ? [] : listDeletions(facts.data);
+  if (facts?.contents.own.includes('postgres')) deletes.push({ what: 'the database of logs and dashboard' });
+  // In the cluster's user namespace, this process is the child of a command that has asked already.
+  const asks = deletes.length > 0 && ownNamespace() === undefined;
+  return { kind: 'purge', lines, deletes, reliesOn: facts?.data, question: asks ? 'Delete the cluster?' : undefined };
+}
+
+async function applyDown(
+  directory: DataDirectory,
+  contents: DirectoryContents | undefined,
+  options: DownOptions,
+): Promise<void> {
+  if (options.purge && contents === undefined) {
     // The user may have deleted the directory by hand.
     const hadContext = await removeContext(directory);
     console.log(`${directory.root} does not exist. Nothing ${hadContext ? 'else ' : ''}was deleted.`);
     return;
   }
-  const contents = options.purge ? await contentsToPurge(directory) : undefined;
   if (contents !== undefined && ownNamespace() !== undefined) return removeAll(directory, contents);
   const onKill = (problem: string): void => console.log(`  killing the cluster: ${problem}`);
   const stopped = await stopHolder(directory, options.timeout, options.purge ? onKill : undefined);

@@ -12,6 +12,7 @@ export function completeAdvice(message: string, options: ClusterOptions): string
   const directory = options.dataDir === defaultDataDirectory(process.env) ? '' : formatFlags(options, ['dataDir']);
   return message
     .replaceAll(advisedCommand, (command) => command + project + (cluster || directory))
+    .replaceAll(/\bnestor volume [a-z-]+ [\w./-]+/g, (command) => command + (cluster || directory))
     .replaceAll(/\bkubectl(?= -n )/g, (command) => command + cluster);
 }
 

@@ -19,7 +19,7 @@ import {
   type Session,
 } from '#compose/engine';
 import { ApiError, errorMessage, hasReason, systemClock, UserError } from '#machinery';
-import { ChildExit } from '#terminal';
+import { ChildExit, terminalDialog } from '#terminal';
 import { terminalReporter } from '../image/terminal-reporter';
 import { adviseOnRole, completeAdvice } from './advice';
 import { type ClusterOptions, namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
@@ -61,7 +61,7 @@ export function withSession<T>(
 ): Promise<T> {
   return withCluster(options, (cluster) => {
     const objects = new ProjectObjects(cluster.client, systemClock, name, namespaceOf(name, options), files);
-    return use({ cluster, objects, source, reporter: reporterFor(source.warn, options) });
+    return use({ cluster, objects, source, reporter: reporterFor(source.warn, options), prompt: terminalDialog });
   });
 }
 

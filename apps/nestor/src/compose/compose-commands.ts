@@ -1,7 +1,7 @@
 import { constants } from 'node:os';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { durationMs } from '#machinery';
-import { dataDir } from '../options/common-options';
+import { dataDir, withPlanOptions } from '../options/common-options';
 import { integer, repeated, seconds } from '../options/parsers';
 import { addEquivalents } from './equivalents';
 import { type ClusterOptions } from './options';
@@ -103,7 +103,7 @@ function addUpAndDown(onCluster: (name: string) => Command): void {
     .action(async (services: string[], _, command: Command) =>
       (await import('./up.js')).up(services, optionsOf(command)),
     );
-  onCluster('down')
+  withPlanOptions(onCluster('down'))
     .description('remove the services and networks; volumes are kept')
     .argument('[service...]', 'only these services')
     .option('-v, --volumes', 'also delete the volumes of these services, with their data')
@@ -136,7 +136,7 @@ function addLifecycleCommands(onCluster: (name: string) => Command): void {
     signalName,
     'SIGKILL',
   );
-  add('rm', 'remove the services that are stopped or have exited')
+  withPlanOptions(add('rm', 'remove the services that are stopped or have exited'))
     .option('-f, --force', 'do not ask')
     .option('-s, --stop', 'stop the services first')
     .option('-v, --volumes', 'also delete their anonymous volumes');
@@ -239,7 +239,7 @@ function addFileCommands(onCluster: (name: string) => Command): void {
     .action(async (source: string, destination: string, _, command: Command) =>
       (await import('./exec.js')).cp(source, destination, optionsOf(command)),
     );
-  onCluster('import-volumes')
+  withPlanOptions(onCluster('import-volumes'))
     .description("copy the project's Docker volumes into its claims; stop the services on both sides first")
     .argument('[volume...]', 'only these: keys under volumes, or SERVICE:PATH for anonymous ones')
     .option('--overwrite', 'replace the data that the claims have')

@@ -1,5 +1,4 @@
 // The commands that act on the services as they are in the cluster.
-import { createInterface } from 'node:readline';
 import * as engine from '#compose/engine';
 import { adviseOnInterruption } from './advice';
 import { withRunningProject, withSession } from './cluster';
@@ -26,9 +25,7 @@ export const restart = command<ClusterOptions & { deps: boolean }>((session, nam
   return engine.restart(session, named, options);
 });
 export const kill = command(engine.kill);
-export const rm = command<{ force?: boolean }>((session, named, options) =>
-  engine.rm(session, named, { ...options, confirm: async () => options.force === true || isConfirmed() }),
-);
+export const rm = command<engine.RemoveOptions>(engine.rm);
 
 export async function wait(
   named: readonly string[],
@@ -37,12 +34,4 @@ export async function wait(
   const exitCode = await withRunningProject(options, (session) => engine.waitForExits(session, named));
   if (options.downProject === true) await down([], options);
   exitWith(exitCode);
-}
-
-async function isConfirmed(): Promise<boolean> {
-  process.stdout.write('Are you sure? [yN] ');
-  const lines = createInterface({ input: process.stdin });
-  const answer = await lines[Symbol.asyncIterator]().next();
-  lines.close();
-  return answer.done !== true && /^y(es)?$/i.test(answer.value.trim());
 }

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { dataDir, outputOption } from '../options/common-options';
+import { dataDir, outputOption, withPlanOptions } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 
 const snapshotHelp = 'a name, or the path of a file: anything with a dot or a slash';
@@ -22,8 +22,7 @@ export function addSnapshotCommands(snapshot: Command, parsePort: (text: string)
     .option('--force', 'replace an existing snapshot', false)
     .addHelpText('after', '\nExamples:\n  nestor snapshot save seeded\n  nestor snapshot save ./seeded.tar')
     .action(lazyCommand(async () => (await import('./snapshot.js')).saveSnapshot));
-  snapshot
-    .command('restore')
+  withPlanOptions(snapshot.command('restore'))
     .description('replace a cluster by a snapshot, or create one from it, and start it in the background')
     .argument('<snapshot>', snapshotHelp)
     .addOption(dataDir())
@@ -39,8 +38,7 @@ export function addSnapshotCommands(snapshot: Command, parsePort: (text: string)
     .description('print the snapshots that have a name')
     .addOption(outputOption())
     .action(lazyCommand(async () => (await import('./snapshot.js')).listSnapshots));
-  snapshot
-    .command('delete')
+  withPlanOptions(snapshot.command('delete'))
     .alias('rm')
     .description('delete snapshots')
     .argument('<name...>', 'names of snapshots')

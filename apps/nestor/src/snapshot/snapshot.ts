@@ -3,10 +3,24 @@ import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { commandFor, dataDirectory } from '#cluster';
 import { countOf, formatBytes, UserError } from '#machinery';
-import { deleteSnapshots, describeSnapshots, type Manifest, snapshotsDirectory } from '#snapshot';
-import { alignColumns, type OutputOptions, printJson } from '#terminal';
+import { type PlanFlags, runPlan } from '#plans';
+import {
+  deleteSnapshots,
+  describeSnapshots,
+  existingSnapshotFile,
+  findNamedSnapshots,
+  type Manifest,
+  snapshotsDirectory,
+} from '#snapshot';
+import { alignColumns, type OutputOptions, printJson, terminalDialog } from '#terminal';
 import { restoreCluster, saveCluster } from '../../../local';
+import { listDeletions, readClusterData } from '../cluster/cluster-data';
 import { stopCluster } from '../cluster/down';
+
+interface RestoreOptions {
+  readonly dataDir: string;
+  readonly port?: number;
+}
 
 export async function saveSnapshot(snapshot: string, options: Parameters<typeof saveCluster>[1]): Promise<void> {
   const { file, manifest, hasReplaced } = await saveCluster(snapshot, options);
@@ -18,10 +32,30 @@ export async function saveSnapshot(snapshot: string, options: Parameters<typeof 
 }
 
 /** Restores the cluster, and starts it in the background. */
-export async function restoreSnapshot(
-  snapshot: string,
-  { dataDir, port }: { readonly dataDir: string; readonly port?: number },
-): Promise<void> {
+export function restoreSnapshot(snapshot: string, options: RestoreOptions & PlanFlags): Promise<void> {
+  const directory = dataDirectory(options.dataDir);
+  return runPlan(terminalDialog, options, {
+    collect: async () => ({
+      saved: identifyFile(await existingSnapshotFile(snapshot)),
+      data: await readClusterData(directory),
+    }),
+    plan: (facts) => {
+      // A restore refuses a directory that has volumes and no cluster.
+      const deletes = facts.data.identity === undefined ? [] : listDeletions(facts.data);
+      return {
+        kind: 'restore-snapshot',
+        lines: [`This verifies ${facts.saved.file}, restores it to ${directory.root}, and starts the cluster.`],
+        deletes,
+        reliesOn: facts,
+        question: deletes.length > 0 ? 'Replace the cluster?' : undefined,
+      };
+    },
+    apply: () => restoreAndStart(snapshot, options),
+    isQuiet: true,
+  });
+}
+
+async function restoreAndStart(snapshot: string, { dataDir, port }: RestoreOptions): Promise<void> {
   const directory = dataDirectory(dataDir);
   const { manifest, hadCluster } = await restoreCluster(snapshot, { dataDir, port, stopCluster });
   console.log(`Restored the snapshot of ${manifest.createdAt} to ${directory.root}.`);
@@ -43,8 +77,29 @@ export async function listSnapshots({ output }: OutputOptions): Promise<void> {
   console.log(alignColumns([['NAME', 'CREATED', 'SIZE', 'RUNTIME', 'VOLUMES', 'IMAGES'], ...rows]));
 }
 
-export function removeSnapshots(names: readonly string[]): Promise<void> {
-  return deleteSnapshots(names, (file) => console.log(`Deleted ${file}.`));
+export function removeSnapshots(names: readonly string[], flags: PlanFlags): Promise<void> {
+  return runPlan(terminalDialog, flags, {
+    collect: async () => (await findNamedSnapshots(names)).map(identifyFile),
+    plan: (files) => ({
+      kind: 'delete-snapshots',
+      lines: [`This deletes ${countOf(files.length, 'snapshot')}. Clusters stay as they are.`],
+      deletes: files.map(({ file }) => ({ what: file })),
+      reliesOn: files,
+      question: 'Delete for good?',
+    }),
+    apply: (_, files) =>
+      deleteSnapshots(
+        files.map(({ file }) => file),
+        (file) => console.log(`Deleted ${file}.`),
+      ),
+    isQuiet: true,
+  });
+}
+
+/** `snapshot save --force` can put another snapshot under the same name. */
+function identifyFile(file: string): { file: string; inode: number; writtenAt: number } {
+  const { ino, mtimeMs } = statSync(file);
+  return { file, inode: ino, writtenAt: mtimeMs };
 }
 
 function consistencyOf({ pausedContainers: paused }: Manifest): string {

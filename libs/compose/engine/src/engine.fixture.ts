@@ -3,7 +3,8 @@ import { PassThrough } from 'node:stream';
 import { resources } from '#api';
 import { type ClusterAccess, type ObjectClient } from '#client';
 import { loadProject, type ProjectOptions } from '#compose';
-import { type Clock } from '#machinery';
+import { type Clock, type DeepReadonly, genericServerResponse, type JsonValue } from '#machinery';
+import { serversApi, type UnclaimedData } from '#servers-api';
 import { FakeCluster } from '#testing';
 import { withFiles } from '../../src/project.fixture';
 import { down, type DownOptions } from './control/down';
@@ -32,14 +33,22 @@ export class Shop {
   readonly api = new FakeCluster();
   /** What the last command has reported. */
   lines: string[] = [];
+  /** Absent: there is no terminal. */
+  prompt?: Session['prompt'];
+  /** What the servers' API lists as data without a claim. Absent: the cluster has no servers. */
+  unclaimed?: readonly Pick<UnclaimedData, 'claim' | 'nodes'>[];
   private local?: LocalCluster;
   private elapsedMs = 0;
 
   /** Deletes the pods of a Deployment with it, as the garbage collector would. */
   private readonly client: ObjectClient = {
     ...this.api.client,
-    // The search for the causes of a failure finds nothing.
-    raw: async () => ({ metadata: {}, items: [] }),
+    raw: async ({ path }): Promise<DeepReadonly<JsonValue>> => {
+      // The search for the causes of a failure finds nothing.
+      if (!path.includes(serversApi.group)) return { metadata: {}, items: [] };
+      if (this.unclaimed === undefined) throw genericServerResponse(404);
+      return { items: [], unclaimed: this.unclaimed };
+    },
     create: async (resource, object, options) =>
       resource.kind === 'SelfSubjectReview'
         ? ({ status: { userInfo: { username: 'ann' } } } as never)
@@ -153,6 +162,7 @@ export class Shop {
         cluster: { client: this.client, access: {} as ClusterAccess, local: this.local },
         objects,
         reporter,
+        prompt: this.prompt,
         source,
         project,
       };

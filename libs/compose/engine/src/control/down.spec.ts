@@ -1,5 +1,7 @@
 import { resources } from '#api';
+import { NotConfirmedError, PlanChangedError } from '#plans';
 import { Shop } from '../engine.fixture';
+import { rm } from './lifecycle';
 
 const db = { image: 'db', restart: 'always', volumes: ['data:/data'] };
 const web = { image: 'web', restart: 'always', depends_on: ['db'], volumes: ['files:/files'] };
@@ -68,4 +70,47 @@ it('removes the services of an invalid file, but refuses to delete volumes by it
   expect(await shop.list('Deployment')).toHaveLength(2);
   await shop.down(invalid);
   expect(await shop.list()).toEqual([data, files]);
+});
+
+describe('on a terminal', () => {
+  const answer = (confirm: () => Promise<boolean>): unknown => (shop.prompt = { confirm, isInteractive: true });
+
+  it('asks before it deletes volumes, and not before it only removes services', async () => {
+    answer(async () => false);
+    await expect(shop.down(file, { volumes: true })).rejects.toThrow(NotConfirmedError);
+    expect(shop.lines.join()).toContain('the volume data, with its data. It cannot be brought back');
+    expect(await shop.list('Deployment')).toHaveLength(2);
+    await shop.down(file);
+    expect(await shop.list()).toEqual([data, files]);
+  });
+
+  it('removes nothing if another claim has taken a name during the question', async () => {
+    answer(async () => {
+      shop.api.edit(resources.persistentVolumeClaims, 'shop/data', ({ metadata }) => (metadata!.uid = 'later'));
+      return true;
+    });
+    await expect(shop.down(file, { volumes: true })).rejects.toThrow(PlanChangedError);
+    expect(await shop.list('Deployment', 'PersistentVolumeClaim')).toHaveLength(4);
+  });
+});
+
+it('changes nothing in a dry run of down or rm, or if rm gets no answer', async () => {
+  shop.api.takeWrites();
+  await shop.down(file, { volumes: true, dryRun: true });
+  await rm(shop.session(), [], { stop: true, force: true, dryRun: true });
+  await rm(shop.session(), [], { stop: true });
+  expect(shop.lines).toEqual([expect.stringMatching(/^Going to remove/)]);
+  expect(shop.api.takeWrites()).toEqual([]);
+});
+
+it('names the data that servers retain, and so does the next up', async () => {
+  shop.unclaimed = [];
+  await shop.down(file, { volumes: true });
+  expect(shop.lines.join()).toMatch(/To bring it back: .* nestor volume undelete shop\/data/);
+  shop.unclaimed = [{ claim: 'shop/data', nodes: ['host1'] }];
+  const advice = (): string[] => shop.lines.filter((line) => line.includes('undelete'));
+  await shop.up(file);
+  expect(advice()).toEqual([expect.stringMatching(/data starts empty.*undelete shop\/data$/)]);
+  await shop.up(file);
+  expect(advice()).toEqual([]);
 });

@@ -1,6 +1,8 @@
 import { resources } from '#api';
-import { directoryLabel } from '#compose';
+import { directoryLabel, labelValue, projectLabel } from '#compose';
 import { ignoring } from '#machinery';
+import { type Deletion, type Plan, type PlanFlags, runPlan } from '#plans';
+import { isPodTerminal } from '#pods';
 import { findDataAtRisk } from '../state/container-data';
 import { deleteVersionHolds } from '../state/held-versions';
 import { removeNamespaceIfEmpty } from '../state/namespace';
@@ -8,7 +10,8 @@ import { recordNodePaths } from '../state/node-paths';
 import { isClaim, isWorkload, type LiveObject, serviceOf, shownName } from '../state/project-objects';
 import { deleteReleases, listReleases } from '../state/releases';
 import { checkServiceNames } from '../state/replicas';
-import { type Session } from '../state/session';
+import { describeClaimDeletions } from '../state/retained-data';
+import { planDialog, type Session } from '../state/session';
 import {
   checkWholePods,
   formatServices,
@@ -19,45 +22,110 @@ import {
   uses,
 } from './removal';
 
-export interface DownOptions {
+export interface DownOptions extends PlanFlags {
   readonly volumes?: boolean;
   readonly removeOrphans?: boolean;
   /** Seconds. */
   readonly timeout?: number;
 }
 
+interface DownFacts {
+  readonly owned: readonly LiveObject[];
+  readonly removable: readonly LiveObject[];
+  /** The workloads that are not removed. */
+  readonly staying: readonly LiveObject[];
+  /** By service: the paths whose data is only in a container that is removed. */
+  readonly inContainers: readonly (readonly [service: string, paths: readonly string[]])[];
+  /** The claims that `--volumes` is meant for. */
+  readonly selected: readonly LiveObject[];
+  /** The selected claims that are deleted, each with what that means for its data. */
+  readonly doomed: ReadonlyMap<LiveObject, Deletion>;
+}
+
 /** Removes the services of the files, each before those that it depends on. Volumes go only with `--volumes`. */
-export async function down(session: Session, named: readonly string[], options: DownOptions): Promise<void> {
-  const { objects, project, reporter } = session;
-  const scope = {
-    objects,
-    project,
-    named,
-    removesOrphans: options.removeOrphans === true || objects.files === undefined,
-  };
+export function down(session: Session, named: readonly string[], options: DownOptions): Promise<void> {
+  return runPlan(planDialog(session), options, {
+    collect: () => collectDown(session, named, options),
+    plan: (facts) => planDown(session.objects.project, facts),
+    apply: (_, facts) => applyDown(session, named, facts, options),
+    isQuiet: true,
+  });
+}
+
+async function collectDown(session: Session, named: readonly string[], options: DownOptions): Promise<DownFacts> {
+  const { objects, project } = session;
+  const removesOrphans = options.removeOrphans === true || objects.files === undefined;
   const owned = await objects.owned();
   await checkServiceNames(session, named);
   checkWholePods(owned, named);
+  const removable = selectRemovable({ objects, project, named, removesOrphans }, owned);
+  const staying = owned.filter((object) => isWorkload(object) && !removable.includes(object));
+  const inContainers = [...(await findDataAtRisk(session))].filter(([service]) =>
+    removable.some((object) => serviceOf(object) === service),
+  );
+  const isMeant = (claim: LiveObject): boolean =>
+    named.length === 0 || removable.some((one) => isWorkload(one) && uses(one, claim));
+  const selected =
+    project === undefined
+      ? owned.filter((claim) => isClaim(claim) && isMeant(claim) && !claim.metadata?.labels?.[directoryLabel])
+      : selectClaims(objects, named.length === 0 ? project : { ...project, selected: named }, owned);
+  const claims = options.volumes === true ? await withoutUsedClaims(session, selected, staying) : [];
+  const deletions = await describeClaimDeletions(session, claims);
+  const doomed = new Map(claims.map((claim, index) => [claim, deletions[index]!]));
+  return { owned, removable, staying, inContainers, selected, doomed };
+}
+
+/** The project's own pods do not count, because they go with their workloads. */
+async function withoutUsedClaims(
+  session: Session,
+  claims: readonly LiveObject[],
+  staying: readonly LiveObject[],
+): Promise<LiveObject[]> {
+  const own = labelValue(session.objects.project);
+  const foreign = (await listPods(session)).filter(({ metadata }) => metadata?.labels?.[projectLabel] !== own);
+  return claims.filter((claim) => ![...staying, ...foreign].some((user) => uses(user, claim)));
+}
+
+function planDown(project: string, { removable, inContainers, selected, doomed }: DownFacts): Plan {
+  const workloads = removable.filter(isWorkload);
+  const deletes = [
+    ...inContainers.map(([service, paths]) => ({
+      what: `the data of ${service} in ${paths.join(', ')}, which is in no volume`,
+    })),
+    ...doomed.values(),
+  ];
+  const services = workloads.length === 0 ? 'no service' : `the services ${formatServices(workloads)}`;
+  return {
+    kind: 'down',
+    lines: [`This removes ${services} of ${project}. With its last service, a project loses its releases.`],
+    deletes,
+    keeps: selected.filter((claim) => !doomed.has(claim)).map(({ metadata }) => `the volume ${metadata?.name}`),
+    reliesOn: [...workloads, ...doomed.keys()].map(({ metadata }) => metadata?.uid),
+    question: deletes.length > 0 ? 'Delete this data?' : undefined,
+  };
+}
+
+async function applyDown(
+  session: Session,
+  named: readonly string[],
+  facts: DownFacts,
+  options: DownOptions,
+): Promise<void> {
+  const { objects, reporter } = session;
+  const { owned, removable, staying, inContainers } = facts;
   if (owned.length === 0) reporter.say(`Project ${objects.project} has nothing in the namespace ${objects.namespace}`);
-  const removable = selectRemovable(scope, owned);
-  const inContainers = await findDataAtRisk(session);
   await recordNodePaths(session, owned);
   for (const group of inStopOrder(removable.filter(isWorkload))) await removeWorkloads(session, group, options.timeout);
   await objects.remove(removable.filter((object) => !isWorkload(object)));
-  for (const [service, paths] of inContainers) {
-    if (removable.some((object) => serviceOf(object) === service))
-      reporter.say(
-        `Deleted the data of ${service} in ${paths.join(', ')}, which was in its container and in no volume`,
-      );
-  }
-  const staying = owned.filter((object) => isWorkload(object) && !removable.includes(object));
+  for (const [service, paths] of inContainers)
+    reporter.say(`Deleted the data of ${service} in ${paths.join(', ')}, which was in its container and in no volume`);
   if (named.length === 0) reportKeptServices(session, staying);
   const isWholeProject = staying.length === 0 && named.length === 0;
   if (isWholeProject) await deleteVersionHolds(objects);
   const releases = isWholeProject ? await listReleases(objects) : [];
   await deleteReleases(objects, releases);
   if (releases.length > 0) reporter.say(`Releases of ${objects.project} removed`);
-  await removeOrKeepClaims(session, named, owned, staying, options);
+  await removeOrKeepClaims(session, named, facts, options);
   if (await removeNamespaceIfEmpty(objects)) reporter.say(`Namespace ${objects.namespace} removed`);
 }
 
@@ -89,35 +157,44 @@ async function removeWorkloads(
 }
 
 async function removeOrKeepClaims(
-  { objects, project, reporter }: Session,
+  session: Session,
   named: readonly string[],
-  owned: readonly LiveObject[],
-  staying: readonly LiveObject[],
+  { owned, staying, selected, doomed }: DownFacts,
   { volumes: deletesVolumes = false }: DownOptions,
 ): Promise<void> {
-  const { client, namespace } = objects;
+  const { objects, reporter } = session;
   const reportKept = (kept: readonly LiveObject[], reason: string): void => {
     if (kept.length > 0)
       reporter.say(`Kept the volumes ${kept.map(({ metadata }) => metadata?.name).join(', ')}${reason}`);
   };
-  const claims = owned.filter(isClaim);
-  const isMeant = (claim: LiveObject): boolean =>
-    named.length === 0 || owned.some((one) => isWorkload(one) && !staying.includes(one) && uses(one, claim));
-  const selected =
-    project === undefined
-      ? claims.filter((claim) => isMeant(claim) && !claim.metadata?.labels?.[directoryLabel])
-      : selectClaims(objects, named.length === 0 ? project : { ...project, selected: named }, owned);
   if (named.length === 0)
     reportKept(
-      claims.filter((claim) => !selected.includes(claim)),
-      `, which are external, stand for directories, or are not mounted by these services; kubectl -n ${namespace} delete pvc NAME deletes one`,
+      owned.filter((claim) => isClaim(claim) && !selected.includes(claim)),
+      `, which are external, stand for directories, or are not mounted by these services; kubectl -n ${objects.namespace} delete pvc NAME deletes one`,
     );
   if (!deletesVolumes) return reportKept(selected, '; down --volumes deletes them');
-  const pods = (await client.list(resources.pods, { namespace })).items.map((pod) => ({ ...pod, kind: 'Pod' }));
+  const pods = await listPods(session);
   for (const claim of selected) {
-    const user = [...staying, ...pods].find((one) => uses(one, claim));
-    if (user === undefined) await objects.remove([claim]);
     const name = claim.metadata?.name;
-    reporter.say(user ? `Kept the volume ${name}, which ${shownName(user)} still uses` : `Volume ${name} removed`);
+    const user = [...staying, ...pods].find((one) => uses(one, claim));
+    const deletion = doomed.get(claim);
+    if (user !== undefined || deletion === undefined) {
+      reporter.say(`Kept the volume ${name}, which ${describeUse(user, objects.namespace)}`);
+      continue;
+    }
+    await objects.remove([claim]);
+    reporter.say(`Volume ${name} removed`);
+    if (deletion.wayBack !== undefined) reporter.say(`  To bring it back: ${deletion.wayBack}`);
   }
+}
+
+/** Kubernetes keeps a deleted claim for as long as a pod names it, also one that has ended. */
+function describeUse(user: LiveObject | undefined, namespace: string): string {
+  if (user === undefined) return 'was in use when this command began';
+  if (user.kind !== 'Pod' || !isPodTerminal(user)) return `${shownName(user)} still uses`;
+  return `the ended ${shownName(user)} still names; first run: kubectl -n ${namespace} delete ${shownName(user)}`;
+}
+
+async function listPods({ objects: { client, namespace } }: Session): Promise<LiveObject[]> {
+  return (await client.list(resources.pods, { namespace })).items.map((pod) => ({ ...pod, kind: 'Pod' }));
 }

@@ -1,19 +1,22 @@
 // The commands that act on the services as they are in the cluster. As in Docker, they apply no changes of the files.
 import { dependenciesOf, labelValue, type Project, type Service, type ServicePlan } from '#compose';
 import { UserError } from '#machinery';
+import { NotConfirmedError, type Plan, type PlanFlags, runPlan } from '#plans';
 import { findDataAtRisk } from '../state/container-data';
 import { recordNodePaths } from '../state/node-paths';
 import { Observer } from '../state/observer';
 import { splitByService } from '../state/pod-members';
 import { isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
 import { checkServiceNames } from '../state/replicas';
+import { describeClaimDeletions } from '../state/retained-data';
 import { dependsOnAnnotation, renewPods } from '../state/revisions';
-import { type Session } from '../state/session';
+import { planDialog, type Session } from '../state/session';
 import {
   checkWholePods,
   formatServices,
   inStopOrder,
   removeWithAnonymousVolumes,
+  selectAnonymousVolumes,
   selectRemovable,
   servicesIn,
 } from './removal';
@@ -50,6 +53,13 @@ interface WaitOptions {
 interface RestartOptions extends StopOptions {
   readonly deps: boolean;
   readonly dryRun?: boolean;
+}
+
+export interface RemoveOptions extends PlanFlags {
+  /** Docker's name for `yes`. */
+  readonly force?: boolean;
+  readonly stop?: boolean;
+  readonly volumes?: boolean;
 }
 
 export async function stop(session: Session, named: Named, options: StopOptions): Promise<void> {
@@ -136,28 +146,43 @@ export async function kill(session: Session, named: Named, options: { signal: st
   }
 }
 
-export async function rm(
-  session: Session,
-  named: Named,
-  options: { stop?: boolean; volumes?: boolean; confirm: () => Promise<boolean> },
-): Promise<void> {
+export async function rm(session: Session, named: Named, options: RemoveOptions): Promise<void> {
+  const flags = { ...options, yes: options.yes || options.force };
+  await runPlan(planDialog(session), flags, {
+    collect: () => collectRemoval(session, named, options),
+    plan: ({ services, workloads, claims, deletes }): Plan => {
+      if (services.length === 0) return { kind: 'rm', lines: ['No stopped containers'] };
+      const reliesOn = [...workloads, ...claims].map(({ metadata }) => metadata?.uid);
+      const lines = [`Going to remove ${services.join(', ')}`];
+      return { kind: 'rm', lines, deletes, reliesOn, question: 'Are you sure?', asksScripts: true };
+    },
+    apply: async (_, { selection, services, workloads }) => {
+      if (services.length === 0) return;
+      const { objects, owned } = selection;
+      if (options.stop === true) await stopServices(selection, {});
+      await recordNodePaths(session, owned);
+      if (options.volumes === true) await removeWithAnonymousVolumes(objects, owned, services);
+      await objects.remove(workloads);
+      await objects.remove(
+        selectRemovable({ objects, named: services, removesOrphans: false }, owned, ({ kind }) => kind === 'Pod'),
+      );
+      for (const service of services) selection.reporter.say(`Service ${service} removed`);
+    },
+  }).catch((error: unknown) => {
+    // As in Docker, the answer no is not a failure.
+    if (!(error instanceof NotConfirmedError)) throw error;
+  });
+}
+
+async function collectRemoval(session: Session, named: Named, options: RemoveOptions) {
   const selection = await select(session, named);
   const { objects, owned } = selection;
   checkWholePods(owned, named);
-  if (options.stop === true) await stopServices(selection, {});
-  const running = (await listRunningPods(selection)).map(serviceOf);
-  const stopped = selectWorkloads(selection).filter((workload) => !running.includes(serviceOf(workload)));
-  const services = stopped.flatMap(servicesIn);
-  if (services.length === 0) return selection.reporter.say('No stopped containers');
-  selection.reporter.say(`Going to remove ${services.join(', ')}`);
-  if (!(await options.confirm())) return;
-  await recordNodePaths(session, owned);
-  if (options.volumes === true) await removeWithAnonymousVolumes(objects, owned, services);
-  await objects.remove(stopped);
-  await objects.remove(
-    selectRemovable({ objects, named: services, removesOrphans: false }, owned, ({ kind }) => kind === 'Pod'),
-  );
-  for (const service of services) selection.reporter.say(`Service ${service} removed`);
+  const staying = options.stop === true ? [] : (await listRunningPods(selection)).map(serviceOf);
+  const workloads = selectWorkloads(selection).filter((workload) => !staying.includes(serviceOf(workload)));
+  const services = workloads.flatMap(servicesIn);
+  const claims = options.volumes === true ? selectAnonymousVolumes(objects, owned, services).claims : [];
+  return { selection, services, workloads, claims, deletes: await describeClaimDeletions(session, claims) };
 }
 
 /** Without names, selects the services of the files, or else all that were started. */

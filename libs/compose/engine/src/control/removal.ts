@@ -83,6 +83,17 @@ export async function removeWithAnonymousVolumes(
   existing: readonly LiveObject[],
   services: readonly string[],
 ): Promise<void> {
+  const { claims, users } = selectAnonymousVolumes(objects, existing, services);
+  await objects.remove(users);
+  await objects.remove(claims);
+}
+
+/** The claims of the services' anonymous volumes, and the workloads that mount them. @throws UserError if others mount one */
+export function selectAnonymousVolumes(
+  objects: ProjectObjects,
+  existing: readonly LiveObject[],
+  services: readonly string[],
+): { claims: LiveObject[]; users: LiveObject[] } {
   const labels = services.map(labelValue);
   const volumes = volumesByClaim(existing);
   const own = existing.filter((one) => isWorkload(one) && servicesIn(one).some((name) => labels.includes(name)));
@@ -96,8 +107,7 @@ export async function removeWithAnonymousVolumes(
   const other = users.find((user) => !own.includes(user));
   if (other !== undefined)
     throw new UserError(`${shownName(other)} also uses an anonymous volume of ${services.join(', ')}; remove it first`);
-  await objects.remove(users);
-  await objects.remove(claims);
+  return { claims, users };
 }
 
 /** @throws UserError if a named service shares its pod with one that is not named */

@@ -13,6 +13,7 @@ import {
 } from '#compose';
 import { readTar, type TarHeader } from '#images/tar';
 import { errorMessage, formatBytes, parseQuantity, quantityToNumber, UserError } from '#machinery';
+import { type PlanFlags, runPlan } from '#plans';
 import { isPodTerminal } from '#pods';
 import { uses } from '../control/removal';
 import { claimsOf, importAnnotation } from '../state/import-state';
@@ -22,14 +23,14 @@ import { Observer } from '../state/observer';
 import { type LivePod } from '../state/pod-state';
 import { isClaim, type LiveObject, volumesByClaim } from '../state/project-objects';
 import { imageIdsOf } from '../state/revisions';
-import { type Session } from '../state/session';
+import { planDialog, type Session } from '../state/session';
 import { describeLimits, describeTarget } from '../state/target';
 import { buildImages } from '../up/build-images';
 import { VolumeCopier } from '../up/copy-volumes';
 import { ContainerFiles } from './container-files';
 import { listDockerVolumes, readDockerVolume, requireIdleVolume } from './docker-volumes';
 
-export interface ImportOptions {
+export interface ImportOptions extends PlanFlags {
   readonly overwrite?: boolean;
   /** Replaces the service's image in the pod that writes the files. */
   readonly image?: string;
@@ -66,15 +67,45 @@ const scripts = {
 };
 
 /** Checks all volumes before it copies the first. After an interruption, another call copies the remaining ones. */
-export async function importVolumes(
+export function importVolumes(
   session: Session,
   project: Project,
   named: readonly string[],
   options: ImportOptions,
-) {
-  const { cluster, objects, reporter } = session;
-  const existing = await objects.owned();
+): Promise<void> {
+  return runPlan(planDialog(session), options, {
+    collect: () => collectImports(session, project, named),
+    plan: ({ imports, liveClaims }) => {
+      const replaced = options.overwrite ? liveClaims : [];
+      return {
+        kind: 'import-volumes',
+        lines: imports.map(
+          ({ source, claim }) => `Copies Docker's volume ${source} into the claim ${claim.metadata.name}.`,
+        ),
+        deletes: replaced.map(({ metadata }) => ({ what: `the files that the claim ${metadata?.name} has now` })),
+        keeps: ["Docker's volumes"],
+        reliesOn: replaced.map(({ metadata }) => metadata?.uid),
+        question: replaced.length > 0 ? 'Replace these files?' : undefined,
+      };
+    },
+    apply: (_, facts) => copyVolumes(session, facts, options),
+    isQuiet: true,
+  });
+}
+
+async function collectImports(session: Session, project: Project, named: readonly string[]) {
+  const existing = await session.objects.owned();
   const { plan, imports } = await planImports(session, project, existing, named);
+  const found = await Promise.all(imports.map(({ claim }) => session.objects.find(claim.kind, claim.metadata.name)));
+  return { existing, plan, imports, liveClaims: found.filter((claim) => claim !== undefined) };
+}
+
+async function copyVolumes(
+  session: Session,
+  { existing, plan, imports }: Awaited<ReturnType<typeof collectImports>>,
+  options: ImportOptions,
+): Promise<void> {
+  const { cluster, objects, reporter } = session;
   const pending: (VolumeImport & { isNew: boolean })[] = [];
   // These are the pods of an interrupted import.
   await objects.remove(existing.filter(({ metadata }) => metadata?.labels?.[roleLabel] === role));

@@ -6,6 +6,7 @@ import {
   type DeepReadonly,
   formatDuration,
   ignoring,
+  keyOf,
   type KubernetesObject,
   pollUntil,
   UserError,
@@ -222,10 +223,15 @@ function checkSameVolume(live: LiveObject, manifest: Manifest): void {
   const [storedClass, wantedClass] = [live, manifest].map(
     (one) => (one as PersistentVolumeClaim).spec?.storageClassName,
   );
-  if (wantedClass !== undefined && wantedClass !== storedClass)
-    throw new UserError(
-      `the volume ${stored} has the class ${storedClass}, which cannot change to ${wantedClass}; copy its data to a new volume`,
-    );
+  if (wantedClass === undefined || wantedClass === storedClass) return;
+  // The servers create the classes `replicated` and `replicated-failover`. A team's member may not read which driver a class has.
+  const canMigrate = storedClass === 'local-path' && wantedClass.startsWith('replicated');
+  const remedy = canMigrate
+    ? `stop its services with nestor compose stop, and have an administrator run: nestor volume migrate ${keyOf(live)} --class ${wantedClass}`
+    : 'give the volume another name in the file, and copy its data there with nestor compose cp';
+  throw new UserError(
+    `the volume ${stored} has the class ${storedClass}, which cannot change to ${wantedClass}; ${remedy}`,
+  );
 }
 
 function isHeadless(object: object | undefined): boolean {

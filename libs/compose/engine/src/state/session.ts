@@ -10,6 +10,7 @@ import {
   type Warn,
 } from '#compose';
 import { type Builder, type BuildRequest, type ImageReporter } from '#images/build';
+import { type PlanDialog } from '#plans';
 import { type ProjectObjects } from './project-objects';
 
 /** Where the engine reports progress. Results are returned instead. */
@@ -57,10 +58,18 @@ export interface Session {
   readonly cluster: Cluster;
   readonly objects: ProjectObjects;
   readonly reporter: Reporter;
+  /** Asks before a command deletes data. Absent if nobody can answer. */
+  readonly prompt?: Pick<PlanDialog, 'confirm' | 'isInteractive'>;
   /** How the user has selected the project. */
   readonly source: ProjectOptions;
   /** Undefined if no file was read. */
   readonly project?: Project;
+}
+
+/** For `runPlan`. */
+export function planDialog({ reporter, prompt }: Session): PlanDialog {
+  const { confirm = async () => false, isInteractive } = prompt ?? {};
+  return { say: (text) => reporter.say(text), confirm, isInteractive };
 }
 
 export interface FoundProject {

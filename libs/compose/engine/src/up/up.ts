@@ -15,6 +15,7 @@ import { whileHoldingVersions } from '../state/held-versions';
 import { findNodePaths, recordNodePaths } from '../state/node-paths';
 import { Observer } from '../state/observer';
 import {
+  isClaim,
   isWorkload,
   type LiveObject,
   type ProjectObjects,
@@ -23,6 +24,7 @@ import {
   volumesByClaim,
 } from '../state/project-objects';
 import { listReplicas, type Replica } from '../state/replica-list';
+import { reportRetainedData } from '../state/retained-data';
 import { imageIdsOf } from '../state/revisions';
 import { type Session } from '../state/session';
 import { describeLimits, describeTarget } from '../state/target';
@@ -142,7 +144,10 @@ export async function startProject(session: Session, given: Project, request: Up
   await remove(gone.filter(isWorkload));
   // Old Secrets also go now, so that failed updates do not collect them.
   await objects.delete(gone.filter(saltOf));
-  for (const object of plan.objects) await objects.apply(object);
+  const newClaims: string[] = [];
+  for (const object of plan.objects)
+    if ((await objects.apply(object)) === 'created' && isClaim(object)) newClaims.push(object.metadata.name);
+  await reportRetainedData(session, newClaims);
   const startable = services.map((service) => ({
     ...service,
     start: service.name === oneOff ? undefined : () => convergence.apply(service),

@@ -1,0 +1,59 @@
+// A cluster of servers retains the data of a deleted claim for a time. Other clusters delete it at once.
+import { type PersistentVolumeClaim, resources } from '#api';
+import { ApiError, formatKey, hasReason, ignoring } from '#machinery';
+import { type Deletion } from '#plans';
+import { serversApi, type VolumeList } from '#servers-api';
+import { type LiveObject } from './project-objects';
+import { type Session } from './session';
+
+/** What the deletion of each claim means for its data, in the order of `claims`. */
+export async function describeClaimDeletions(session: Session, claims: readonly LiveObject[]): Promise<Deletion[]> {
+  if (claims.length === 0) return [];
+  const { client, namespace } = session.objects;
+  const volumes = session.cluster.local?.isServer ? 'retained' : await listVolumes(session);
+  const describe = async ({ metadata, spec }: PersistentVolumeClaim): Promise<Deletion> => {
+    const what = `the volume ${metadata?.name}, with its data`;
+    const key = { namespace: '', name: spec?.volumeName ?? '' };
+    const persistent = key.name
+      ? await ignoring(client.get(resources.persistentVolumes, key), 'NotFound', 'Forbidden')
+      : undefined;
+    if (persistent?.spec?.persistentVolumeReclaimPolicy === 'Retain')
+      return { what, wayBack: `bind a claim to the PersistentVolume ${key.name}, which keeps the data` };
+    if (volumes === 'no-servers') return { what };
+    const condition = volumes === 'unknown' ? 'if this is a cluster of nestor server, ' : '';
+    const limit = 'while its data is retained (by default for a day, unless space is short)';
+    return {
+      what,
+      wayBack: `${condition}${limit}, run nestor volume undelete ${formatKey(namespace, metadata?.name ?? '')}`,
+    };
+  };
+  return Promise.all(claims.map((claim) => describe(claim as PersistentVolumeClaim)));
+}
+
+/** Tells the user that new claims start empty, although the data of deleted claims with their names is still there. */
+export async function reportRetainedData(session: Session, newClaims: readonly string[]): Promise<void> {
+  if (newClaims.length === 0) return;
+  const volumes = await listVolumes(session);
+  if (typeof volumes === 'string') return;
+  for (const name of newClaims) {
+    const claim = formatKey(session.objects.namespace, name);
+    if (volumes.unclaimed.some((data) => data.claim === claim && data.nodes.length > 0))
+      session.reporter.warn(
+        undefined,
+        `the volume ${name} starts empty, but the data of the deleted one is retained. To bring it back: nestor volume undelete ${claim}`,
+      );
+  }
+}
+
+/** `unknown` if the user may not ask the servers' API, or if that fails. No command of a project depends on the result. */
+async function listVolumes({ cluster, objects }: Session): Promise<VolumeList | 'no-servers' | 'unknown'> {
+  if (cluster.local?.isServer === false) return 'no-servers';
+  const path = `/apis/${serversApi.group}/${serversApi.version}/namespaces/${objects.namespace}/volumes`;
+  try {
+    const list: unknown = await cluster.client.raw({ method: 'GET', path });
+    return list as VolumeList;
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    return hasReason(error, 'NotFound') ? 'no-servers' : 'unknown';
+  }
+}
