@@ -206,6 +206,34 @@ describe('the states of servers in the dashboard', () => {
     expect(bodies).toEqual([{ dryRun: true }, { dryRun: true, to: 'host2' }, { to: 'host2' }]);
   });
 
+  it('shows the new plan if the confirmed one has changed, and needs another confirmation', async () => {
+    await serve({ volumes });
+    const bodies: object[] = [];
+    const responses = [
+      '{"text":"Continues on host2."}\n{"planDigest":"first"}\n{"done":true}\n',
+      '{"error":"changed","changedPlan":{"text":"Continues on host3.","digest":"second"}}\n',
+      '{"done":true}\n',
+    ];
+    await page.route('**/namespaces/shop1/volumes/data/promote', (route) => {
+      bodies.push(route.request().postDataJSON() as object);
+      return route.fulfill({ body: responses.shift() });
+    });
+    await lab.navigate(page, '/volumes?claim=shop1/data');
+    await button('Promote a standby').click();
+    await button('Show plan').click();
+    const dialog = page.getByRole('dialog');
+    const submit = dialog.getByRole('button', { name: 'Promote a standby' });
+    await dialog.getByLabel('Type data to confirm').fill('data');
+    await submit.click();
+    await dialog.getByRole('alert').getByText('The plan has changed').waitFor();
+    expect(await dialog.getByRole('log').textContent()).toBe('Continues on host3.');
+    expect(await submit.isDisabled()).toBe(true);
+    await dialog.getByLabel('Type data to confirm').fill('data');
+    await submit.click();
+    await dialog.getByText('Done', { exact: true }).waitFor();
+    expect(bodies).toEqual([{ dryRun: true }, { planDigest: 'first' }, { planDigest: 'second' }]);
+  });
+
   // This test comes last, because it stops the cluster.
   it('warns about the volumes of a drain, and says so when the dashboard stops halfway', async () => {
     const { cluster } = lab;

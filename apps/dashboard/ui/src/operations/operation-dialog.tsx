@@ -11,6 +11,7 @@ const messages = defineMessages({
     close: 'Close',
     showPlan: 'Show plan',
     plan: 'Plan (nothing has changed yet)',
+    planChanged: 'The plan has changed since it was shown, so nothing was done. Check the new plan, and confirm again.',
     progress: 'Progress',
     confirm: (name: string) => `Type ${name} to confirm`,
     running: 'Running. It continues if you close this dialog.',
@@ -22,6 +23,7 @@ const messages = defineMessages({
     close: '关闭',
     showPlan: '显示计划',
     plan: '计划（尚未做任何更改）',
+    planChanged: '计划在显示之后已发生变化，因此未执行任何操作。请检查新计划并再次确认。',
     progress: '进度',
     confirm: (name) => `输入 ${name} 以确认`,
     running: '正在执行。关闭此对话框后仍会继续。',
@@ -40,7 +42,7 @@ interface OperationDialogProps {
   /** By default the Kubernetes API. */
   client?: Pick<KubernetesClient, 'send'>;
   body?: object;
-  /** The same body must first succeed with `dryRun: true`. */
+  /** The same body must first succeed with `dryRun: true`. If that run reports a digest, the server applies only the plan that it showed. */
   hasPlan?: boolean;
   /** Whether the dry run starts when the dialog opens. By default it does if there are no `children`. */
   plansAtOnce?: boolean;
@@ -60,10 +62,14 @@ export function OperationDialog(props: OperationDialogProps) {
   const dryRun = useOperation(props.client ?? cluster.client, path);
   const { run, start } = useOperation(props.client ?? cluster.client, path);
   const [plannedRequest, setPlannedRequest] = useState<string>();
+  const [appliedRequest, setAppliedRequest] = useState<string>();
   const [typed, setTyped] = useState('');
 
   const request = JSON.stringify([path, body]);
-  const plan = plannedRequest === request ? dryRun.run : undefined;
+  // A server that refuses a changed plan sends the new one, which takes the place of a dry run.
+  const newPlan: Run | undefined =
+    run?.isPlanChanged && appliedRequest === request ? { ...run, state: 'done' } : undefined;
+  const plan = plannedRequest === request ? dryRun.run : newPlan;
   const isEditable = !run || run.state === 'failed';
   const needsPlan = hasPlan && plan?.state !== 'done';
   const needsName = !needsPlan && confirmName !== undefined;
@@ -74,8 +80,9 @@ export function OperationDialog(props: OperationDialogProps) {
   const apply = (): void => {
     // An attempt that fails may have changed something, so the next one needs a new plan.
     setPlannedRequest(undefined);
+    setAppliedRequest(request);
     setTyped('');
-    void start(body);
+    void start({ ...body, planDigest: plan?.planDigest });
   };
   useEffect(() => {
     if (hasPlan && (props.plansAtOnce ?? !children)) showPlan();
@@ -109,7 +116,12 @@ export function OperationDialog(props: OperationDialogProps) {
         }}
       >
         {isEditable && children}
-        {plan ? <Output title={t.plan} run={plan} /> : run && <Output title={t.progress} run={run} />}
+        {plan?.isPlanChanged && <Notice kind="warning" title={t.planChanged} isAlert />}
+        {plan ? (
+          <Output title={t.plan} run={plan} />
+        ) : (
+          run && !run.isPlanChanged && <Output title={t.progress} run={run} />
+        )}
         {isEditable && needsName && <TextField label={t.confirm(confirmName)} value={typed} onChange={setTyped} />}
         <p role="status">
           {run?.state === 'running' && <Status tone="progress">{t.running}</Status>}

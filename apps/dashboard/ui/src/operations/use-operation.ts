@@ -9,6 +9,10 @@ export interface Run {
   lines: readonly string[];
   warnings: readonly string[];
   error?: Error;
+  /** Identifies the plan in `lines`. Absent if the server does not bind a confirmation to its plan. */
+  planDigest?: string;
+  /** The action has changed nothing, because its plan is no longer the confirmed one. `lines` has the new plan. */
+  isPlanChanged?: boolean;
 }
 
 /** A POST that responds with `Progress` messages. `start` stops reading the former response, and never rejects. */
@@ -17,7 +21,7 @@ export function useOperation(client: Pick<KubernetesClient, 'send'>, path: strin
   const reading = useRef<AbortController>(undefined);
   useEffect(() => () => reading.current?.abort(), []);
 
-  const start = async (body: { dryRun?: boolean }): Promise<void> => {
+  const start = async (body: { dryRun?: boolean; planDigest?: string }): Promise<void> => {
     reading.current?.abort();
     reading.current = new AbortController();
     const { signal } = reading.current;
@@ -29,7 +33,16 @@ export function useOperation(client: Pick<KubernetesClient, 'send'>, path: strin
     update({});
     try {
       const response = await client.send('POST', path, { body, signal });
-      for await (const { text, warning, error, isPartial, done, backup } of readProgress(response)) {
+      for await (const progress of readProgress(response)) {
+        const { text, warning, error, isPartial, done, backup, planDigest, changedPlan } = progress;
+        if (changedPlan)
+          return update({
+            state: 'failed',
+            isPlanChanged: true,
+            lines: [changedPlan.text],
+            planDigest: changedPlan.digest,
+          });
+        if (planDigest) update({ planDigest });
         if (text !== undefined) update({ lines: [...current.lines, text.trimEnd()] });
         if (warning) update({ warnings: [...current.warnings, warning] });
         if (backup) update({ warnings: [...current.warnings, ...listGaps(backup)] });

@@ -19,14 +19,14 @@ export interface VolumeRequest {
   volume?: string;
 }
 
-/** `field` is an optional text in the request. An action with a plan or a warning can lose data. */
+/** `field` is an optional text in the request. An action with a plan can lose data. */
 const forms: Record<ServerAction, { field?: 'as' | 'to'; hasPlan?: true; warning?: 'deletion' | 'loss' }> = {
   snapshot: { field: 'as' },
   rollback: { hasPlan: true },
   promote: { field: 'to', hasPlan: true },
   undelete: { field: 'as', hasPlan: true },
-  'delete-snapshot': { warning: 'deletion' },
-  'accept-loss': { warning: 'loss' },
+  'delete-snapshot': { hasPlan: true, warning: 'deletion' },
+  'accept-loss': { hasPlan: true, warning: 'loss' },
 };
 
 export function VolumeDialog({ action, claim, snapshot, volume, onClose }: VolumeRequest & { onClose: () => void }) {
@@ -57,7 +57,8 @@ export function VolumeDialog({ action, claim, snapshot, volume, onClose }: Volum
       path={serversPath(namespace, 'volumes', name, action)}
       body={{ snapshot, volume, ...(field && text && { [field]: text }) }}
       hasPlan={hasPlan}
-      confirmName={hasPlan || warning ? name : undefined}
+      plansAtOnce={field === undefined}
+      confirmName={hasPlan ? name : undefined}
     >
       {field ? <TextField label={t[field]} value={text} onChange={setText} /> : notice}
     </OperationDialog>
