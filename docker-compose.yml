@@ -84,6 +84,7 @@ x-store-environment: &store-environment
   STORE_DATA_DIR: /var/lib/nestor/store
   # For the largest objects that the API accepts.
   STORE_MAX_REQUEST_BYTES: '4194304'
+  STORE_ENDS_QUOTA_ALARM: 'true'
   STORE_INITIAL_CLUSTER: store-0=https://store-0:2380,store-1=https://store-1:2380,store-2=https://store-2:2380
   STORE_PEER_LISTEN_ADDRESS: 0.0.0.0:2380
   SERVING_CERT_FILE: /run/identity/tls.crt
@@ -110,6 +111,8 @@ x-gateway: &gateway
     SHUTDOWN_DELAY: 3s
     STORE_ENDPOINTS: https://store-0:2379,https://store-1:2379,https://store-2:2379
     NATS_URL: tls://nats:4222,tls://nats-1:4222,tls://nats-2:4222
+    GATEWAY_URLS: https://gateway-0:6443,https://gateway-1:6443
+    RUNS_IN_COMPOSE: 'true'
     NATS_ACCOUNT_SEED_FILE: /run/identity/bus-account.seed
     TLS_CA_FILE: /run/identity/ca.crt
     TLS_CERT_FILE: /run/identity/client.crt

@@ -38,7 +38,7 @@ export const gatewayOf = (
   check: async (values) => void (await import('./index.js')).featuresOf(values),
   async start(process) {
     const { connectGateway, storeReporters } = await import('./index.js');
-    const connections = await connectGateway(process);
+    const connections = await connectGateway(process, components());
     process.add(await this.create(process.settings, connections, process));
     for (const reporter of storeReporters(process, connections.bus)) process.add(reporter);
   },

@@ -1,6 +1,7 @@
 import { type Component } from '#process';
 import { type DiskStoreOptions, type KeyValueStore } from '#store';
 import { type RunningComponent } from '#telemetry';
+import { watchQuotaAlarm } from './src/quota-alarm';
 import { settings } from './src/settings';
 
 export type StoreLimits = Pick<
@@ -33,7 +34,7 @@ export const component: Component<
     PEER_CA_FILE: 'ca.crt',
   },
   settings,
-  async create(values, { open }) {
+  async create(values, { open }, { clock, logger }) {
     const { STORE_SNAPSHOT_BYTES: snapshotEveryBytes } = values;
     const opened = await open({
       quotaBytes: values.STORE_QUOTA_BYTES,
@@ -41,7 +42,12 @@ export const component: Component<
       snapshotEveryBytes,
       segmentBytes: Math.max(MIN_SEGMENT_BYTES, Math.min(MAX_SEGMENT_BYTES, Math.ceil(snapshotEveryBytes / 2))),
     });
-    return { name: 'store', store: opened.store, stop: () => opened.close() };
+    const alarmWatch = values.STORE_ENDS_QUOTA_ALARM ? watchQuotaAlarm(opened.store, clock, logger) : undefined;
+    const stop = async (): Promise<void> => {
+      await alarmWatch?.stop();
+      await opened.close();
+    };
+    return { name: 'store', store: opened.store, stop };
   },
   async start(process) {
     const { createStoreServer, openMember, servingTls } = await import('./index.js');

@@ -19,6 +19,7 @@ export {
 } from './src/data-directory/cluster-identity';
 export {
   commandFor,
+  selectionFlags,
   contextNameOf,
   defaultName,
   directoryOfName,
@@ -123,6 +124,7 @@ export {
   type CertificateRequests,
   type ClusterPki,
   type ClusterState,
+  type OpenedStore,
   stateOnDisk,
   writeKubeconfig,
 } from './src/state/cluster-state';

@@ -33,7 +33,7 @@ export {
 } from './src/injection';
 export { type LeaderElector } from './src/leader-elector';
 export { ElectionGroup } from './src/election-group';
-export { leaseElector } from './src/lease-elector';
+export { isHeldByGroup, leaseElector } from './src/lease-elector';
 export { type ControlledIndex, indexByController } from './src/controlled-index';
 export { objectDigest } from './src/object-digest';
 export { ObjectCache } from './src/object-cache';

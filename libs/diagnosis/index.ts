@@ -1,8 +1,35 @@
 /** From objects, events and last log lines to root causes. All functions are pure; see README.md. */
-export { type Cause, type CauseId, causesOf, type Field, formatRef, type ObjectRef, refKey, refOf } from './src/cause';
+export { adaptStep, formatCommand, type Reader } from './src/advice';
+export {
+  causesOf,
+  type Evidence,
+  type Field,
+  formatRef,
+  type ObjectRef,
+  type Problem,
+  type ProblemId,
+  refKey,
+  refOf,
+  type Step,
+} from './src/problem';
 export { type CrowdedWorkload, findCrowdedWorkloads, findCrowdingNotes } from './src/crowding';
 export { diagnose } from './src/diagnose';
-export { formatCauses } from './src/format';
+export { type ClusterProblems, problemsPath } from './src/cluster-problems';
+export { mergeProblems } from './src/merge-problems';
+export { findNodeProblems } from './src/rules/nodes';
+export { findVolumeProblems, type VolumeProblem, type VolumeSurroundings } from './src/volume-problems';
+export { createProblem } from './src/create-problem';
+export { quote } from './src/evidence';
+export {
+  formatProblemLine,
+  formatProblems,
+  summarizeAdvice,
+  summarizeProblem,
+  summarizeWithEvidence,
+} from './src/format';
+export { claimDataRef, claimRef, clusterRef, componentRef, isOutage, machineRef } from './src/subjects';
+export { type ProblemDefinition, problemDefinitions } from './src/texts/definitions';
+export { type Permission, type StepDefinition, stepDefinitions, type StepId } from './src/texts/steps';
 export {
   type ContainerLog,
   type ListScope,
@@ -13,7 +40,7 @@ export {
   type Snapshot,
   type TlsCertificate,
 } from './src/snapshot';
-export { type Catalogue, english, textOf } from './src/texts/catalogue';
+export { type Catalogue, english, textOf, translate } from './src/texts/catalogue';
 export { wantedLogs } from './src/wanted-logs';
 export { type ConnectionTrace, traceConnection } from './src/connection';
 export { finding } from './src/finding';

@@ -195,6 +195,7 @@ export { backoffMs } from './src/backoff';
 export { maximumValues, requireBoundedGrowth, requireWithinLimits, tooManyValues } from './src/body-limits';
 export { inTimeSlice } from './src/time-slice';
 export { PeriodicTask } from './src/periodic-task';
+export { SharedRead } from './src/shared-read';
 export { inBatches } from './src/batches';
 export { LengthPrefixedReader } from './src/length-prefixed-reader';
 export { binarySearch } from './src/binary-search';

@@ -16,6 +16,7 @@ export {
   type Declaration,
   declaredRoles,
   processUser,
+  sharedLease,
 } from './src/component';
 export { ComponentDependencies } from './src/component-dependencies';
 export { connect, connectBus, connectReporter, type ProcessIdentity } from './src/connect';

@@ -1,5 +1,6 @@
 import { type Server } from 'node:https';
 import { type DeclaredRole } from '#api';
+import { type Problem } from '#diagnosis';
 import { type FeatureGate } from '#kinds';
 import { type OidcIssuerOptions } from '#oidc';
 import { type KeyPair, type RenewedKeyPair } from '#pki';
@@ -115,6 +116,8 @@ export interface SharedServing {
   close(): void;
   /** The metrics of all processes, in Prometheus' text format. */
   renderMetrics(): Promise<string>;
+  /** In a worker: the problems of the cluster, as its parent finds them. */
+  findProblems?(): Promise<readonly Problem[]>;
 }
 
 /** Configuration of a gateway. Certificates and keys are PEM texts, not file names. */

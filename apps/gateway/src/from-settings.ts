@@ -28,24 +28,41 @@ import { type GatewayConfig } from './config';
 import { encryptionConfig } from './storage/encryption/settings';
 import { parseFeatureGates } from './feature-gates';
 import { type GatewayDependencies } from './gateway';
+import { type ClusterParts } from './core/cluster-parts';
 import { readServerUrls } from './core/server-urls';
 import { type settings as table } from './settings';
 
 type Process = ProcessContext<typeof table>;
 
-export type ClusterConnections = Pick<GatewayDependencies, 'store' | 'bus' | 'publisherElector'>;
+export type ClusterConnections = Pick<GatewayDependencies, 'store' | 'bus' | 'publisherElector' | 'parts'>;
 
 /** Listen on all addresses of the machine. */
 const ANY = '0.0.0.0';
 
 /** Connects a separate process to the bus and the store. */
-export async function connectGateway(process: Process): Promise<ClusterConnections> {
+export async function connectGateway(
+  process: Process,
+  components: readonly Declaration[],
+): Promise<ClusterConnections> {
   const bus = await connectBus(process, { bus: await busIdentity(process) });
   let servers = 0;
   const onServer = serverStoreOptions(process, (count) => (servers = count));
   const store = await connectStore({ ...storeOptions(process), ...onServer });
   process.add({ name: 'store connection', stop: () => store.close() });
-  return { store, bus, publisherElector: (client) => publisherElector(process, client, () => servers === 1) };
+  return {
+    store,
+    bus,
+    publisherElector: (client) => publisherElector(process, client, () => servers === 1),
+    parts: describeParts(process, components),
+  };
+}
+
+function describeParts(process: Process, components: readonly Declaration[]): ClusterParts {
+  const { NATS_URL: brokers, GATEWAY_URLS: gateways, RUNS_IN_COMPOSE: isCompose } = process.settings;
+  const controllers = components
+    .filter(({ isElected }) => isElected)
+    .map(({ name, runsIn = ['cluster'] }) => ({ name, isOptional: !runsIn.includes('cluster') }));
+  return { storeMembers: () => storeOptions(process), brokers, gateways, controllers, isCompose };
 }
 
 /** On a server the gateway uses the local member while that runs, so that the failure of another machine does not interrupt its requests. */

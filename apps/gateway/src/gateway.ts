@@ -12,6 +12,8 @@ import { GatewayMetrics } from './core/metrics/gateway-metrics';
 import { retainTick } from './core/retain-tick';
 import { GatewayModule } from './gateway.module';
 import type * as workers from './lifecycle/workers';
+import { type ClusterParts } from './core/cluster-parts';
+import { ProblemFinder } from './extensions/problems/problem-finder';
 import type * as encryptionAtRest from './storage/encryption';
 import { createAdapter } from './transport/http/server';
 import { ServerService } from './transport/http/server.service';
@@ -27,6 +29,8 @@ export interface GatewayDependencies {
    * gateway always publishes.
    */
   readonly publisherElector?: (client: ObjectClient) => LeaderElector;
+  /** What else belongs to the cluster. Default: only nodes are checked. */
+  readonly parts?: ClusterParts;
 }
 
 export interface RunningGateway extends RunningComponent {
@@ -48,7 +52,7 @@ export async function createGateway(given: GatewayConfig, deps: GatewayDependenc
   const encryption =
     config.encryption && (await loadEncryption().createEncryption(config.encryption, deps.store, clock, logger));
   const { store } = encryption ?? deps;
-  const core = { config, store, bus, logger, clock, random, publisherElector };
+  const core = { config, store, bus, logger, clock, random, publisherElector, parts: deps.parts };
   const adapter = createAdapter(config);
   const app = await NestFactory.create<NestFastifyApplication>(GatewayModule.forRoot(core, encryption), adapter, {
     logger: false,
@@ -65,7 +69,7 @@ export async function createGateway(given: GatewayConfig, deps: GatewayDependenc
   const { port } = app.get(ServerService);
   logger.info({ port }, 'serving');
   const { registry: metrics } = app.get(GatewayMetrics);
-  pool?.start(port, metrics);
+  pool?.start(port, metrics, () => app.get(ProblemFinder).find());
   let stopped: Promise<void> | undefined;
   return {
     name: 'gateway',

@@ -96,6 +96,17 @@ export const settings = {
     RESERVED_PORTS: { kind: 'list', optional: true, help: 'ports of the server that no workload gets: 80/TCP' },
     VIRTUAL_ADDRESS: { kind: 'ip', optional: true, help: 'virtual address of the servers' },
     BALANCES_ON_NODES: { kind: 'bool', default: 'true', help: 'whether load balancers have the addresses of nodes' },
+    GATEWAY_URLS: {
+      kind: 'urls',
+      optional: true,
+      absent: 'a missing gateway is not noticed',
+      help: 'all gateways of the cluster; one that does not respond is a problem',
+    },
+    RUNS_IN_COMPOSE: {
+      kind: 'bool',
+      default: 'false',
+      help: 'whether the components are services of docker-compose.yml, so that problems can name the command that restarts one',
+    },
     SUPERVISOR_PORT: {
       kind: 'integer',
       optional: true,

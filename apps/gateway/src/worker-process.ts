@@ -4,9 +4,17 @@ import { createInProcessBus } from '#bus';
 import { systemClock } from '#machinery';
 import { ChannelStore } from '#store/channel';
 import { createLogger, processMetrics } from '#telemetry';
+import { type Problem } from '#diagnosis';
 import { type SharedServing } from './config';
 import { createGateway, type RunningGateway } from './gateway';
-import { type FromWorker, type Identities, ReceivedConfig, storeChannel, type ToWorker } from './lifecycle/workers';
+import {
+  type FromWorker,
+  type Identities,
+  type Question,
+  ReceivedConfig,
+  storeChannel,
+  type ToWorker,
+} from './lifecycle/workers';
 
 const say = (message: FromWorker): void => void process.send?.(message);
 
@@ -14,7 +22,7 @@ const say = (message: FromWorker): void => void process.send?.(message);
 class FromParent implements SharedServing {
   readonly isWorker = true;
   private server: Server | undefined;
-  private readonly waiting: ((text: string) => void)[] = [];
+  private readonly waiting: Record<Question, ((text: string) => void)[]> = { metrics: [], problems: [] };
 
   constructor(
     private readonly port: number,
@@ -35,10 +43,11 @@ class FromParent implements SharedServing {
   }
 
   renderMetrics(): Promise<string> {
-    return new Promise((resolve) => {
-      this.waiting.push(resolve);
-      if (this.waiting.length === 1) say({ type: 'allMetrics' });
-    });
+    return this.ask('metrics');
+  }
+
+  async findProblems(): Promise<readonly Problem[]> {
+    return JSON.parse(await this.ask('problems')) as Problem[];
   }
 
   /** @param socket undefined if the client has disconnected meanwhile */
@@ -52,8 +61,14 @@ class FromParent implements SharedServing {
     this.server.emit('connection', socket);
   }
 
-  respond(text: string): void {
-    for (const resolve of this.waiting.splice(0)) resolve(text);
+  respond(question: Question, text: string): void {
+    for (const resolve of this.waiting[question].splice(0)) resolve(text);
+  }
+
+  private ask(question: Question): Promise<string> {
+    return new Promise((resolve) => {
+      if (this.waiting[question].push(resolve) === 1) say({ type: 'question', question });
+    });
   }
 }
 
@@ -85,7 +100,7 @@ export function runWorker(identities: Identities): void {
     else if (message.type === 'connection') {
       say({ type: 'taken', id: message.id });
       parent?.take(socket);
-    } else if (message.type === 'text') parent?.respond(message.text);
+    } else if (message.type === 'answer') parent?.respond(message.question, message.text);
     else if (message.type === 'metrics') {
       const registries = [(await gateway)?.metrics, processMetrics()].filter((registry) => registry !== undefined);
       say({ type: 'metrics', metrics: await Promise.all(registries.map((registry) => registry.getMetricsAsJSON())) });

@@ -8,6 +8,11 @@ export const settings = {
     default: '2147483648',
     help: 'size of all keys and values above which the store refuses writes (NOSPACE alarm)',
   },
+  STORE_ENDS_QUOTA_ALARM: {
+    kind: 'bool',
+    default: 'false',
+    help: "whether a member disarms the NOSPACE alarm once the data is below 90 % of its quota; on in Nestor's own clusters",
+  },
   STORE_SNAPSHOT_BYTES: {
     kind: 'integer',
     default: '33554432',

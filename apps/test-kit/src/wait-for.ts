@@ -1,7 +1,7 @@
 import { type CoreEvent, type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type Discovery } from '#client/discovery';
-import { causesOf, diagnose, formatCauses, refOf } from '#diagnosis';
+import { causesOf, diagnose, formatProblems, refOf } from '#diagnosis';
 import { gather } from '#diagnosis/gather';
 import {
   type Clock,
@@ -136,7 +136,7 @@ async function causeLines(
   const own = object === undefined ? [] : causesOf(all, refOf(object));
   const shown = own.length > 0 ? own : all;
   if (shown.length === 0) return [];
-  const lines = formatCauses(shown.slice(0, CAUSES_SHOWN)).split('\n').filter(Boolean);
+  const lines = formatProblems(shown.slice(0, CAUSES_SHOWN)).split('\n').filter(Boolean);
   return [own.length > 0 ? 'causes:' : 'causes in other objects:', ...lines.map((line) => `  ${line}`)];
 }
 

@@ -77,7 +77,7 @@ export async function withCluster<T>(
     const through = access.proxyUrl === undefined ? '' : ` through the proxy ${new URL(access.proxyUrl).host}`;
     const advice = access.statusCommand === undefined ? '' : `; see ${access.statusCommand}`;
     if (hasReason(error, 'ServiceUnavailable'))
-      throw new UserError(`the cluster at ${access.server} does not respond${through}${advice}`);
+      throw new UserError(`the cluster at ${access.server} does not respond${through}${advice}`, { cause: error });
     throw error;
   } finally {
     await client.close();

@@ -42,6 +42,11 @@ export interface LeaseElectorOptions extends BaseDependencies {
 /** The end of the holder's identity, if it is in a group. */
 const GROUP_SUFFIX = '_grouped';
 
+/** Whether the holder takes part in a shared election, and so renews this Lease only after a write. */
+export function isHeldByGroup(lease: DeepReadonly<Lease>): boolean {
+  return lease.spec?.holderIdentity?.endsWith(GROUP_SUFFIX) === true;
+}
+
 type Lead = Parameters<LeaderElector['run']>[0];
 
 /**

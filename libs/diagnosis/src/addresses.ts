@@ -1,4 +1,4 @@
-import { type Field } from './cause';
+import { type Field } from './problem';
 import { type ClusterView } from './cluster-view';
 import { type ContainerOfWorkload, expand, mountedFiles, type Setting, variablesOf, wordsOf } from './settings';
 import { type Of } from './snapshot';

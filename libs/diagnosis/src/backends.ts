@@ -1,4 +1,4 @@
-import { type Field } from './cause';
+import { type Field } from './problem';
 import { namespaceOf } from './cluster-view';
 import { type Of } from './snapshot';
 

@@ -1,5 +1,5 @@
 import { compareText, differences, encodeJson, type FieldChange } from '#machinery';
-import { type Cause, formatRef, refOf } from './cause';
+import { formatRef, type Problem, refOf } from './problem';
 import { type Context, quote } from './finding';
 import { type AnyObject, type Kind, type Of } from './snapshot';
 import { containersOf, isKind, type Workload } from './workloads';
@@ -18,7 +18,7 @@ const mostFields = 4;
 const harmlessValue = /\.(image|port|containerPort|path|mountPath|scheme|cpu|memory|\w*[nN]ame|runAs\w+|\w+Seconds)$/;
 
 /** Adds the last change before a cause: of its object, its pod template, or the ConfigMaps and Secrets that the template uses. */
-export function withLastChange({ view, workloads }: Context, cause: Cause): Cause {
+export function withLastChange({ view, workloads }: Context, cause: Problem): Problem {
   const { kind, namespace = '', name } = cause.object;
   if (view.snapshot.isSimulated || kind === 'Node') return cause;
   const workload = workloads.of(cause.object);

@@ -1,5 +1,5 @@
 import { appendTo, type Labels, findCondition } from '#machinery';
-import { refKey, refOf } from './cause';
+import { refKey, refOf } from './problem';
 import { type AnyObject, type Kind, neededResources, type Of, type Snapshot, type TlsCertificate } from './snapshot';
 
 const apiVersions = new Map<string, string>(neededResources.map(({ kind, apiVersion }) => [kind, apiVersion]));

@@ -1,5 +1,5 @@
 import { isPodActive, isPodReady } from '#pods';
-import { type Cause, causesOf, formatRef, type ObjectRef, refKey, refOf } from './cause';
+import { causesOf, formatRef, type ObjectRef, type Problem, refKey, refOf } from './problem';
 import { nameOf } from './cluster-view';
 import { type Context, contextOf, type Finding, finding } from './finding';
 import { causesIn } from './diagnose';
@@ -35,10 +35,10 @@ export interface ConnectionTrace {
   /** Up to the first that fails. */
   readonly steps: readonly Step[];
   /** Why that step fails. Empty if none does. */
-  readonly causes: readonly Cause[];
+  readonly causes: readonly Problem[];
 }
 
-type Outcome = Step & { readonly causes?: readonly Cause[] };
+type Outcome = Step & { readonly causes?: readonly Problem[] };
 
 interface End {
   readonly workload: Workload;
@@ -48,7 +48,7 @@ interface End {
 const ok = (name: Step['name'], detail: string): Outcome => ({ name, result: 'ok', detail });
 const unknown = (name: Step['name'], detail: string): Outcome => ({ name, result: 'unknown', detail });
 
-function failed(name: Step['name'], ...reasons: readonly [Finding] | readonly Cause[]): Outcome {
+function failed(name: Step['name'], ...reasons: readonly [Finding] | readonly Problem[]): Outcome {
   const causes = reasons.map((reason) => ('summary' in reason ? reason : toCause(reason)));
   return { name, result: 'failed', detail: causes[0]?.summary ?? '', causes };
 }
@@ -65,7 +65,7 @@ export function traceConnection(snapshot: Snapshot, query: ConnectionQuery): Con
 }
 
 class Walk {
-  private readonly causes: readonly Cause[];
+  private readonly causes: readonly Problem[];
 
   constructor(
     private readonly context: Context,
@@ -197,7 +197,7 @@ class Walk {
   }
 
   /** The causes that keep connections from a port of the destination. `names`: its number, and its name if it has one. */
-  private portMistakes(names: readonly (string | number)[]): Cause[] {
+  private portMistakes(names: readonly (string | number)[]): Problem[] {
     const { to } = this.query;
     return causesOf(this.causes, to).filter(({ id, object, params }) => {
       if (id === 'listens-on-localhost') return names.some((port) => String(params['address']).endsWith(`:${port}`));
@@ -230,7 +230,7 @@ class Walk {
       );
   }
 
-  private criticalCausesOf(ref: ObjectRef): Cause[] {
+  private criticalCausesOf(ref: ObjectRef): Problem[] {
     return causesOf(this.causes, ref).filter(({ severity }) => severity === 'critical');
   }
 

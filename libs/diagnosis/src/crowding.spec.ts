@@ -78,7 +78,7 @@ it.each<[string, Variation]>([
   ['a shared network volume', { claims: { names: shared, volume: {}, mode: 'ReadWriteMany' } }],
 ])('names replicas on one machine with %s', (_, variation) => {
   expect(findCrowdingNotes(snapshotOf(variation))).toMatchObject([
-    { nextStep: expect.stringContaining('nestor spread statefulset/web -n shop') },
+    { steps: [{ command: ['nestor', 'spread', 'statefulset/web', '-n', 'shop'] }] },
   ]);
 });
 

@@ -2,7 +2,7 @@ import { groupBy, isConditionTrue, parseQuantity } from '#machinery';
 import { isPodActive, isPodReady, podRequests, requiredNodeAffinity } from '#pods';
 import { boundVolumeOf, isReachableFrom } from '#volumes';
 import { replicated } from '#volumes/replicated';
-import { type Cause, formatRef, type ObjectRef, refOf } from './cause';
+import { formatRef, type ObjectRef, type Problem, refOf } from './problem';
 import { type ClusterView, nameOf, namespaceOf } from './cluster-view';
 import { contextOf, finding } from './finding';
 import { toCause } from './root-causes';
@@ -44,7 +44,7 @@ export function findCrowdedWorkloads(snapshot: Snapshot): CrowdedWorkload[] {
 }
 
 /** Crowded workloads are healthy, so they get notes. A cause from `diagnose` would change the exit code of `nestor why`. */
-export function findCrowdingNotes(snapshot: Snapshot): Cause[] {
+export function findCrowdingNotes(snapshot: Snapshot): Problem[] {
   return findCrowdedWorkloads(snapshot).flatMap(({ ref, node, pods, otherMachines }) => {
     const params = { workload: formatRef(ref), namespace: ref.namespace ?? '', node, count: pods.length };
     const note = finding('replicas-share-machine', ref, params, { severity: 'warning', affected: pods.map(refOf) });

@@ -1,8 +1,8 @@
 import { type Container, type ContainerStatus, type CoreEvent, type Pod } from '#api';
 import { type KubernetesObject } from '#machinery';
-import { type Cause } from './cause';
+import { type Problem } from './problem';
 import { diagnose } from './diagnose';
-import { formatCauses } from './format';
+import { formatProblems } from './format';
 import { lineBreakMark, neededResources } from './snapshot';
 import { wantedLogs } from './wanted-logs';
 
@@ -43,7 +43,7 @@ function node(status: string, spec: object = {}): KubernetesObject {
   return { apiVersion: 'v1', kind: 'Node', metadata: { name: 'node', creationTimestamp: ago(999) }, ...fields };
 }
 
-function causesIn(objects: KubernetesObject[], lines: string[] = []): Cause[] {
+function causesIn(objects: KubernetesObject[], lines: string[] = []): Problem[] {
   const logs = [{ namespace: 'shop', pod: 'web', container: 'main', previous: true, lines }];
   const nodes = objects.some(({ kind }) => kind === 'Node') ? [] : [node('True')];
   return diagnose({ objects: [...objects, ...nodes], listed: neededResources, logs, now });
@@ -415,7 +415,7 @@ it.each([
 });
 
 it('keeps the escape sequences of a log from the terminal', () => {
-  expect(formatCauses(causesIn([pod(crashing)], ['\x1b[31mred\x1b[0m\x1b]0;title\x07']))).toContain(
+  expect(formatProblems(causesIn([pod(crashing)], ['\x1b[31mred\x1b[0m\x1b]0;title\x07']))).toContain(
     'log:     red ]0;title ',
   );
 });

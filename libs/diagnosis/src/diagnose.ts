@@ -1,4 +1,4 @@
-import { type Cause } from './cause';
+import { type Problem } from './problem';
 import { withLastChange } from './changes';
 import { type Context, contextOf, type Finding } from './finding';
 import { rootCauses } from './root-causes';
@@ -39,11 +39,11 @@ const rules: readonly ((context: Context) => Iterable<Finding>)[] = [
 ];
 
 /** The root causes in a snapshot, each once. Critical ones come first, and certain mistakes before symptoms. */
-export function diagnose(snapshot: Snapshot): Cause[] {
+export function diagnose(snapshot: Snapshot): Problem[] {
   return causesIn(contextOf(snapshot));
 }
 
-export function causesIn(context: Context): Cause[] {
+export function causesIn(context: Context): Problem[] {
   return rootCauses(
     rules.flatMap((rule) => [...rule(context)]),
     context,

@@ -1,15 +1,16 @@
 import {
-  type Cause,
-  type CauseId,
   type Evidence,
   type Field,
   type ObjectName,
   type ObjectRef,
+  type Problem,
+  type ProblemId,
   type Severity,
-} from './cause';
+} from './problem';
 import { ClusterView } from './cluster-view';
+import { quote } from './evidence';
 import { type Snapshot } from './snapshot';
-import { type englishCauses } from './texts/english';
+import { type Params } from './texts/definitions';
 import { Workloads } from './workloads';
 
 /** What the rules read. */
@@ -22,14 +23,6 @@ export function contextOf(snapshot: Snapshot): Context {
   const view = new ClusterView(snapshot);
   return { view, workloads: new Workloads(view) };
 }
-
-type Placeholders<Text> = Text extends `${string}{${infer Name}}${infer Rest}` ? Name | Placeholders<Rest> : never;
-
-/** The parameters that the texts of a cause need. */
-export type Params<Id extends CauseId> = Record<
-  Placeholders<(typeof englishCauses)[Id]['summary' | 'nextStep']>,
-  string | number
->;
 
 interface Details {
   /** Default: critical. */
@@ -47,37 +40,29 @@ interface Details {
 }
 
 /** What a rule has found, before it is known in which object. */
-export interface Problem extends Details {
-  readonly id: CauseId;
-  readonly params: Cause['params'];
+export interface RuleResult extends Details {
+  readonly id: ProblemId;
+  readonly params: Problem['params'];
 }
 
-export interface Finding extends Problem {
+export interface Finding extends RuleResult {
   readonly object: ObjectRef;
 }
 
-export function problem<Id extends CauseId>(id: Id, params: Params<Id>, details: Details = {}): Problem {
-  return { id, params, ...details };
+export function problem<Id extends ProblemId>(id: Id, params: Params<Id>, details: Details = {}): RuleResult {
+  return { id, params: params as Problem['params'], ...details };
 }
 
-export function finding<Id extends CauseId>(
+export function finding<Id extends ProblemId>(
   id: Id,
   object: ObjectRef,
   params: Params<Id>,
   details: Details = {},
 ): Finding {
-  return { id, object, params, ...details };
+  return { id, object, params: params as Problem['params'], ...details };
 }
 
-const longestQuote = 600;
-
-/** Evidence from the texts that are not empty. */
-export function quote(source: Evidence['source'], ...texts: readonly (string | undefined)[]): Evidence[] {
-  return texts.flatMap((text) => {
-    if (!text?.trim()) return [];
-    return { source, text: text.length > longestQuote ? `${text.slice(0, longestQuote)}…` : text.trimEnd() };
-  });
-}
+export { quote };
 
 export function fromCondition(
   condition: { readonly reason?: string; readonly message?: string; readonly lastTransitionTime?: string } | undefined,

@@ -1,20 +1,53 @@
-import { type Cause, formatRef, type ObjectRef } from './cause';
+import { formatStep, type Reader } from './advice';
+import { formatRef, type ObjectRef, type Problem } from './problem';
 
 const mostAffected = 6;
 
-/** Plain text for a terminal or an error message, with an empty line between causes. A label replaces their severity. */
-export function formatCauses(causes: readonly Cause[], label?: string): string {
-  return causes.map((cause) => formatCause(cause, label ?? cause.severity.toUpperCase())).join('\n\n');
+interface FormatOptions {
+  /** Replaces the severity. */
+  readonly label?: string;
+  readonly reader?: Reader;
 }
 
-function formatCause({ object, summary, evidence, affected, nextStep }: Cause, label: string): string {
-  const place = object.namespace === undefined ? '' : ` in ${object.namespace}`;
+/** Plain text for a terminal or an error message, with an empty line between problems. */
+export function formatProblems(causes: readonly Problem[], options: FormatOptions = {}): string {
+  return causes.map((cause) => formatProblem(cause, options)).join('\n\n');
+}
+
+/** The summary and the evidence in one line, without a full stop. */
+export function summarizeWithEvidence({ summary, evidence }: Problem): string {
+  const quotations = evidence.map(({ text }) => text.replace(/\s*\n\s*/g, ' ')).join('; ');
+  return summary.replace(/\.$/, '') + (quotations && ` (${quotations})`);
+}
+
+/** The subject, the summary and the evidence in one line, for alerts, logs and the text fields of JSON. */
+export function summarizeProblem(problem: Problem): string {
+  return `${formatSubject(problem.object)}: ${summarizeWithEvidence(problem)}`;
+}
+
+/** The next step and all commands in one line. */
+export function summarizeAdvice({ nextStep, steps }: Problem, reader?: Reader): string {
+  return [nextStep, steps.map((step) => formatStep(step, reader)).join('; ')].join(' ').trim();
+}
+
+/** A whole problem in one line. */
+export function formatProblemLine(problem: Problem, reader?: Reader): string {
+  return `${summarizeProblem(problem)}. Next: ${summarizeAdvice(problem, reader)}`;
+}
+
+function formatProblem(cause: Problem, { label = cause.severity.toUpperCase(), reader }: FormatOptions): string {
+  const { object, summary, evidence, affected, nextStep, steps } = cause;
   const rows = [
     ...evidence.flatMap(({ source, text }) => text.split('\n').map((line) => row(source, line))),
     ...(affected.length === 0 ? [] : [row('affects', formatAffected(affected, object.namespace))]),
     row('next', nextStep),
+    ...steps.map((step) => row('step', formatStep(step, reader))),
   ];
-  return [`${label} ${formatRef(object)}${place}: ${summary}`, ...rows].map(printable).join('\n');
+  return [`${label} ${formatSubject(object)}: ${summary}`, ...rows].map(printable).join('\n');
+}
+
+function formatSubject(object: ObjectRef): string {
+  return object.namespace === undefined ? formatRef(object) : `${formatRef(object)} in ${object.namespace}`;
 }
 
 function row(label: string, text: string): string {

@@ -1,4 +1,4 @@
-import { type Evidence } from './cause';
+import { type Evidence } from './problem';
 import { type ClusterView } from './cluster-view';
 import { quote } from './finding';
 import { type ContainerOfWorkload, expand, mountedFiles, variablesOf, wordsOf } from './settings';

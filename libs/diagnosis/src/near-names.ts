@@ -1,6 +1,6 @@
 import { type Labels, nearestName } from '#machinery';
 import { type ClusterView, formatLabels, namespaceOf } from './cluster-view';
-import { type Problem, quote } from './finding';
+import { quote, type RuleResult } from './finding';
 import { type Kind } from './snapshot';
 
 const namesakesShown = 3;
@@ -24,7 +24,7 @@ export function hintsFor(
   kind: Kind,
   namespace: string,
   name: string,
-): Pick<Problem, 'suggestion' | 'evidence'> {
+): Pick<RuleResult, 'suggestion' | 'evidence'> {
   const elsewhere = view.named(kind, name).slice(0, namesakesShown);
   return {
     suggestion: likelyName(name, view.names(kind, namespace)),

@@ -1,7 +1,7 @@
 import { type ContainerStatus } from '#api';
 import { type DeepReadonly } from '#machinery';
 import { isPodReady } from '#pods';
-import { type Evidence, formatRef, refOf } from './cause';
+import { type Evidence, formatRef, refOf } from './problem';
 import { type ClusterView, nameOf, namespaceOf } from './cluster-view';
 import { type Context, type Finding, finding, quote } from './finding';
 import {

@@ -1,6 +1,6 @@
 import { appendTo, compareText } from '#machinery';
 import { backendsOf } from './backends';
-import { type Cause, type CauseId, type ObjectRef, refKey, refOf } from './cause';
+import { type ObjectRef, type Problem, type ProblemId, refKey, refOf } from './problem';
 import { namespaceOf } from './cluster-view';
 import { type Context, type Finding } from './finding';
 import { english, textOf } from './texts/catalogue';
@@ -8,7 +8,7 @@ import { english, textOf } from './texts/catalogue';
 const ranks = new Map(Object.keys(english.causes).map((id, rank) => [id, rank]));
 
 /** The position in the catalogue. The lower it is, the more a cause explains. */
-export function rankOf({ id }: { readonly id: CauseId }): number {
+export function rankOf({ id }: { readonly id: ProblemId }): number {
   return ranks.get(id) ?? 0;
 }
 
@@ -20,7 +20,7 @@ interface Group {
 }
 
 /** Merges equal findings, merges symptoms into their causes, and sorts what remains. */
-export function rootCauses(findings: Iterable<Finding>, context: Context): Cause[] {
+export function rootCauses(findings: Iterable<Finding>, context: Context): Problem[] {
   const dependents = dependentsByKey(context);
   const groups = new Map<string, Group>();
   for (const finding of findings) {
@@ -107,7 +107,7 @@ function mergeSymptoms(groups: readonly Group[]): void {
 }
 
 /** These say that a container fails, and not why. */
-const unexplained: ReadonlySet<CauseId> = new Set([
+const unexplained: ReadonlySet<ProblemId> = new Set([
   'container-crashes',
   'init-container-fails',
   'init-container-stuck',
@@ -138,7 +138,7 @@ function compareFindings(a: Sortable, b: Sortable): number {
   );
 }
 
-export function toCause(finding: Finding): Cause {
+export function toCause(finding: Finding): Problem {
   const { id, severity = 'critical', object, field, params, suggestion, evidence = [], since } = finding;
   const affected = (finding.affected ?? [])
     .filter((ref) => refKey(ref) !== refKey(object))

@@ -1,4 +1,4 @@
-import { type Field } from './cause';
+import { type Field } from './problem';
 import { type ClusterView } from './cluster-view';
 import { type Container, type Workload } from './workloads';
 

@@ -1,6 +1,6 @@
 import type * as api from '#api';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
-import { type ObjectRef } from './cause';
+import { type ObjectRef } from './problem';
 import { type ContainerName, type Inspection, type InspectionRequest } from './inspections';
 
 /** What is known about a cluster at one moment. */

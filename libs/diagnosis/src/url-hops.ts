@@ -1,5 +1,5 @@
 import { type Backend, type Route } from './backends';
-import { type Evidence, refOf } from './cause';
+import { type Evidence, refOf } from './problem';
 import { nameOf } from './cluster-view';
 import { type Step } from './connection';
 import { type Context, type Finding, finding, quote } from './finding';

@@ -1,6 +1,6 @@
 import { isPodActive } from '#pods';
 import { type Backend, backendsOf, matchesHost, type Route } from './backends';
-import { type Cause, type CauseId, causesOf, formatRef, type ObjectRef, refKey, refOf } from './cause';
+import { causesOf, formatRef, type ObjectRef, type Problem, type ProblemId, refKey, refOf } from './problem';
 import { withLastChange } from './changes';
 import { type Context, contextOf, type Finding, finding, quote } from './finding';
 import { causesIn } from './diagnose';
@@ -15,7 +15,7 @@ export interface UrlTrace {
   /** The Ingress or HTTPRoute and the Service that serve the URL. Empty if nothing does. */
   readonly route: readonly ObjectRef[];
   readonly hops: readonly Hop[];
-  readonly causes: readonly Cause[];
+  readonly causes: readonly Problem[];
 }
 
 interface Candidate {
@@ -23,7 +23,7 @@ interface Candidate {
   readonly backend: Backend;
 }
 
-const symptoms: ReadonlySet<CauseId> = new Set([
+const symptoms: ReadonlySet<ProblemId> = new Set([
   'request-fails',
   'connection-fails',
   'url-unreachable',
@@ -73,7 +73,7 @@ export function traceUrl(snapshot: Snapshot, url: URL, redirects = 0): UrlTrace 
 }
 
 /** Whether a cause is a wrong port of another Service in front of the same pods. */
-function isInOtherService({ view, workloads }: Context, { id, object }: Cause, service: ObjectRef): boolean {
+function isInOtherService({ view, workloads }: Context, { id, object }: Problem, service: ObjectRef): boolean {
   if (!portCauses.test(id) || refKey(object) === refKey(service)) return false;
   const [own = [], others = []] = [service, object].map(({ namespace = '', name }) =>
     workloads.selectedBy(namespace, view.find('Service', namespace, name)?.spec?.selector),
@@ -82,7 +82,12 @@ function isInOtherService({ view, workloads }: Context, { id, object }: Cause, s
 }
 
 /** A failed request is the cause only if nothing on its way, or behind its pod, explains it. */
-function withFailedHop(context: Context, found: Finding, onTheWay: readonly Cause[], all: readonly Cause[]): Cause[] {
+function withFailedHop(
+  context: Context,
+  found: Finding,
+  onTheWay: readonly Problem[],
+  all: readonly Problem[],
+): Problem[] {
   const behind = found.symptomOf?.kind === 'Service' ? causesOf(all, found.symptomOf) : [];
   const others = [...new Set([...onTheWay, ...behind])].filter(
     ({ id }) => id !== found.id && !(portCauses.test(id) && portCauses.test(found.id)),
@@ -93,7 +98,7 @@ function withFailedHop(context: Context, found: Finding, onTheWay: readonly Caus
 }
 
 /** Whether a cause in a route or its Gateway concerns this URL, and not only another rule. */
-function isInFront({ id, object, params }: Cause, { route, backend }: Candidate, url: URL): boolean {
+function isInFront({ id, object, params }: Problem, { route, backend }: Candidate, url: URL): boolean {
   if (tlsCauses.test(id)) return url.protocol === 'https:';
   if (refKey(object) !== refKey(refOf(route))) return object.kind === 'Gateway';
   if (id === 'path-not-rewritten') return params['path'] === backend.path?.value.replace(/\/+$/, '');

@@ -1,7 +1,7 @@
 import { type PodSpec } from '#api';
 import { appendTo, compareText, controllerOf, type DeepReadonly, isConditionTrue, type Labels } from '#machinery';
 import { isPodTerminal, workloadOf } from '#pods';
-import { type Field, type ObjectRef, refKey, refOf } from './cause';
+import { type Field, type ObjectRef, refKey, refOf } from './problem';
 import { type ClusterView, maximumHintCandidates, namespaceOf } from './cluster-view';
 import { type AnyObject, type Kind, type Of } from './snapshot';
 

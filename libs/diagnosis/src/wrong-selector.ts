@@ -1,4 +1,4 @@
-import { formatRef, refOf } from './cause';
+import { formatRef, refOf } from './problem';
 import { formatLabels, nameOf, namespaceOf } from './cluster-view';
 import { type Context, type Finding, finding, quote } from './finding';
 import { configuredPorts, declaredPorts } from './ports';

@@ -1,10 +1,13 @@
+import { type Problem } from '#diagnosis';
+
 // Times are in RFC 3339. Servers, dashboards and commands of different versions exchange these messages, so fields may only be added.
 
-export interface Problem {
+/** A problem as sentences, for alerts and for clients of version 0.3.0. */
+export interface ProblemText {
   /** Stays the same while the problem lasts, even if its text changes: `nodes/host1/DiskPressure`. */
   readonly id: string;
   readonly summary: string;
-  /** What to do, with a command. */
+  /** What to do, with the commands. */
   readonly nextStep: string;
 }
 
@@ -32,6 +35,8 @@ export interface Machine {
   readonly version?: string;
   /** Why the machine does not respond, or its node is not ready. */
   readonly problem?: string;
+  /** The machine does not respond, so the state of its components and disks is unknown. */
+  readonly isSilent?: boolean;
   readonly components: readonly { readonly name: string; readonly problem?: string }[];
   readonly disks: readonly Disk[];
 }
@@ -40,7 +45,13 @@ export interface Machine {
 export interface ServerList {
   readonly items: readonly Machine[];
   /** The problems that `nestor status` prints. */
-  readonly problems: readonly Problem[];
+  readonly causes: readonly Problem[];
+  /** The same problems as text. */
+  readonly problems: readonly ProblemText[];
+  /** When the next backup is due. Null without a schedule, and absent if that is unknown. */
+  readonly nextBackupAt?: string | null;
+  /** Whether a server has a URL for alerts. */
+  readonly hasAlerts?: boolean;
   /** What `nestor status` says about backups and alerts, such as that they are off, and about replicas that share one machine. */
   readonly notes?: readonly string[];
   /** The first to expire, among the certificates of the servers and the certificates that Nestor has obtained for domains. */
@@ -86,6 +97,14 @@ export interface Snapshot {
   readonly nodes: readonly string[];
 }
 
+export interface Standby {
+  readonly node: string;
+  /** Null if it has no copy yet. */
+  readonly ageSeconds: number | null;
+  /** If false, the age is from its last report. Version 0.3.0 omits this field. */
+  readonly isReady?: boolean;
+}
+
 export interface Volume {
   /** `namespace/name` */
   readonly claim: string;
@@ -97,13 +116,22 @@ export interface Volume {
   readonly primary: string;
   readonly isPrimaryReady: boolean;
   readonly movingTo?: string;
-  /** The age is null for a standby that has no copy yet. */
-  readonly standbys: readonly { readonly node: string; readonly ageSeconds: number | null }[];
+  readonly standbys: readonly Standby[];
   /** Oldest first. */
   readonly snapshots: readonly Snapshot[];
   /** A failover has left writes behind, and waits for `accept-loss` or a rollback. */
   readonly hasLoss?: boolean;
+  /** Its most serious problem, as data and as text. */
+  readonly cause?: Problem;
   readonly problem?: string;
+}
+
+/** A replicated volume in the JSON output of `nestor volume list` and `nestor status`. */
+export interface VolumeSummary extends Omit<Volume, 'kind' | 'snapshots' | 'hasLoss'> {
+  /** The claim is gone, or has another volume by now. */
+  readonly isReleased?: boolean;
+  /** How many snapshots failovers have kept. */
+  readonly kept: number;
 }
 
 /** Data on a disk that no pod can use. */

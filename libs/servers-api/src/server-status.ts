@@ -1,4 +1,5 @@
 import { type ProcessName, type ServerAddress } from '#cluster';
+import { type Problem } from '#diagnosis';
 
 /** The response to `supervisor/status`. */
 export interface ServerStatus extends ServerAddress {
@@ -12,8 +13,10 @@ export interface ServerStatus extends ServerAddress {
   readonly certificate: { readonly name: string; readonly expires: string };
   /** Older versions do not report it. */
   readonly storeQuotaBytes?: number;
+  /** The folder with the logs of the processes. Versions before 0.4.0 do not report it. */
+  readonly logs?: string;
   /** By module. */
-  readonly sections: Readonly<Record<string, ReportedSection>>;
+  readonly sections: Readonly<Record<string, StatusSection>>;
   /** Those of the processes, the certificates and the sections. Empty if the server is healthy. */
   readonly problems: readonly string[];
 }
@@ -31,17 +34,15 @@ export interface ProcessStatus {
 export interface StatusSection {
   /** For people. */
   readonly lines: readonly string[];
-  /** Any problem makes `nestor status` fail. */
+  /** Any problem makes `nestor status` fail. Versions before 0.4.0 report only the texts below. */
+  readonly causes?: readonly Problem[];
+  /** The summary of each problem, and the advice for the first. */
   readonly problems: readonly string[];
-  /** What to do about the problems, if the usual advice for the section does not apply. */
   readonly nextStep?: string;
   /** Set by the section about membership: the files of this server's store member are damaged or missing. */
   readonly isStoreDamaged?: boolean;
-  /** For `--output json`. */
-  readonly details?: unknown;
-}
-
-export interface ReportedSection extends StatusSection {
   /** The module has failed to report. Its only problem says why. */
   readonly isUnread?: true;
+  /** For `--output json`. */
+  readonly details?: unknown;
 }

@@ -10,9 +10,9 @@ export {
   missingSnapshots,
   type SnapshotCopy,
   snapshotCopies,
+  strandedSnapshots,
   whyNoSnapshot,
 } from './src/health';
-export { findVolumeProblems, volumeArgument } from './src/problems';
 export { migratedPrefix, newPersistentVolume, newReplicatedVolume, parsePolicy } from './src/new-volume';
 export {
   type CopyStatus,
@@ -24,6 +24,7 @@ export {
   type VolumePool,
   volumePools,
   type VolumeSpec,
+  volumeArgument,
 } from './src/objects';
 export { chooseYielding, disposableVolumes, findDependent } from './src/retention';
 export { isLaterSnapshot, isSnapshotName, parseSnapshot, snapshotName } from './src/snapshot-names';
@@ -38,7 +39,6 @@ export {
   volumeSnapshots,
 } from './src/snapshot-api';
 export { freeBytesIn, holdersOf, reservedBytes, storageBytes } from './src/space';
-export { summarizeVolumes, type VolumeSummary } from './src/summary';
 export { decide, type Machine, REBUILD_AFTER_MS, schedulableNodes, type Situation } from './src/controller/decide';
 export {
   type Disk,

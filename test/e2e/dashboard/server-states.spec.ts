@@ -25,6 +25,7 @@ const servers: ServerList = {
     { ...machine, name: 'host2', disks: [{ ...disk, usedBytes: 30 * GIB, fullAt: inDays(3.5) }] },
     { ...machine, name: 'host3', disks: [], components: [], problem: 'connecting timed out' },
   ],
+  causes: [],
   problems: [
     { id: 'host3', summary: 'host3 does not respond', nextStep: 'start the machine' },
     { id: 'backup/failed', summary: 'the backup was interrupted', nextStep: 'run nestor server backup' },

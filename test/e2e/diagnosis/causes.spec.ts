@@ -1,6 +1,6 @@
 import { Cluster, resources } from 'nestor/testing';
 import { type ServerAccess, createHttpClient, loadKubeconfig } from '#client';
-import { type Cause, type CauseId, causesOf, diagnose, traceConnection, traceUrl } from '#diagnosis';
+import { causesOf, diagnose, type Problem, type ProblemId, traceConnection, traceUrl } from '#diagnosis';
 import { gather, type Gathered } from '#diagnosis/gather';
 import { type KubernetesObject, systemClock } from '#machinery';
 import { autoscaler, binding, claim, deployment, ingress, job, object, policy, service } from './manifests';
@@ -21,7 +21,7 @@ const apart = {
 };
 
 /** Each application is in a namespace with the name of the one cause that it must have. */
-const broken: Partial<Record<CauseId, object[]>> = {
+const broken: Partial<Record<ProblemId, object[]>> = {
   'container-crashes': [
     // Without the probe, a pod is ready for a moment after each restart.
     deployment('web', { ...crashes('boom'), readinessProbe: { exec: { command: ['false'] } } }, { replicas: 3 }),
@@ -131,8 +131,8 @@ const healthy: Record<string, object[]> = {
 
 let cluster: Cluster;
 let snapshot: Gathered;
-let causes: Cause[];
-const inNamespace = (name: string): Cause[] => causesOf(causes, { kind: 'Namespace', name });
+let causes: Problem[];
+const inNamespace = (name: string): Problem[] => causesOf(causes, { kind: 'Namespace', name });
 
 function read(access: ServerAccess): Promise<Gathered> {
   const client = createHttpClient({ ...access, clock: systemClock, random: Math.random, userAgent: 'test' });

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Agent, fetch } from 'undici';
-import { type Cause, type Hop, type Unread } from '#diagnosis';
+import { type Hop, type Problem, type Unread } from '#diagnosis';
 import { eventually } from '../../tools/eventually';
 import { NestorCluster } from '../../tools/nestor';
 import { deployment, object, service } from './manifests';
@@ -46,13 +46,13 @@ describe('nestor why with running pods', () => {
   const apply = (...items: object[]) =>
     cluster.kubectlWith(JSON.stringify({ apiVersion: 'v1', kind: 'List', items }), 'apply', '-f', '-');
 
-  async function why(...args: string[]): Promise<{ causes: Cause[]; hops: Hop[]; unread: Unread[] }> {
+  async function why(...args: string[]): Promise<{ causes: Problem[]; hops: Hop[]; unread: Unread[] }> {
     const { stdout } = await cluster
       .nestor('why', '--inspect-time=60s', '-o', 'json', '--kubeconfig', cluster.kubeconfig, ...args)
       .catch((error: Error & { code: number; stdout: string }) => (error.code === 1 ? error : Promise.reject(error)));
     return JSON.parse(stdout) as Awaited<ReturnType<typeof why>>;
   }
-  const evidenceOf = (causes: Cause[], id: string) =>
+  const evidenceOf = (causes: Problem[], id: string) =>
     causes
       .find((cause) => cause.id === id)
       ?.evidence.map(({ source, text }) => `${source}: ${text}`)
@@ -125,7 +125,7 @@ describe('nestor why with running pods', () => {
     // An inspection that has timed out on a busy machine is repeated after a minute.
     await eventually(async () => {
       const { items } = (await (await fetch(`${origin}/api/causes`, { dispatcher, headers })).json()) as {
-        items: Cause[];
+        items: Problem[];
       };
       expect(evidenceOf(items, 'listens-on-localhost')).toBe('listens: 127.0.0.1:8080');
     }, 150_000);

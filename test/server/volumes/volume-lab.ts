@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type VolumeSummary } from '#volumes/replicated';
+import { type VolumeSummary } from '#servers-api';
 import { eventually } from '../../tools/eventually';
 import { connection, Database } from '../database';
 import { type HostCommand, ServersLab, START_MS } from '../servers-lab';

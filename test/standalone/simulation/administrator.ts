@@ -1,4 +1,4 @@
-import { findVolumeProblems } from '#volumes/replicated';
+import { findVolumeProblems, formatProblemLine, type Problem, type Step } from '#diagnosis';
 import { findClaimProblems } from '../../../apps/server/src/reports/health/claim-problems';
 import { compareRecoveries } from '../../../apps/server/src/cluster/membership/lineage';
 import { type Cluster, type Host } from './cluster';
@@ -13,6 +13,8 @@ type Remedy = () => Generator<void> | void;
 /** A line of `nestor status`, with the alternatives that it offers. The first one loses least. */
 export interface Advice {
   readonly text: string;
+  /** Set for the problems of volumes, which come from the product's own code. */
+  readonly problem?: Problem;
   readonly remedies: readonly Remedy[];
   /** Where a remedy runs, if not on the machine that has printed it. */
   readonly host?: Host;
@@ -73,14 +75,15 @@ export class Administrator {
     this.start(advice.host ?? host, advice.remedies[remedy % advice.remedies.length]!);
   }
 
-  /** Empty if the status is green. The problems of volumes are the real ones, and their advice is read from their text. */
+  /** Empty if the status is green. The problems of volumes are the real ones, with their steps. */
   status(host: Host): Advice[] {
     const cluster = host.cluster!;
     if (!cluster.serves(host)) return [this.adviseOutage(host)];
     const ofServers = this.world.hosts.flatMap((other) => this.adviseMachine(host, other) ?? []);
-    const ofVolumes = cluster
-      .liveVolumes()
-      .flatMap((volume) => findVolumeProblems(volume, cluster.isReady, this.world.now()));
+    const pools = cluster.claimFacts().readyNodes.filter((name) => cluster.state.members.includes(name));
+    const surroundings = { isReady: cluster.isReady, now: this.world.now(), pools };
+    const ofVolumes = cluster.liveVolumes().flatMap((volume) => findVolumeProblems(volume, surroundings));
+    const ofClaims = findClaimProblems(cluster.claimFacts()).map(({ problem }) => problem);
     const { node } = cluster.state.claim ?? {};
     const isStranded =
       node !== undefined &&
@@ -92,39 +95,48 @@ export class Administrator {
       });
     return [
       ...ofServers,
-      ...[...ofVolumes, ...findClaimProblems(cluster.claimFacts())].map(({ summary, nextStep }) => ({
-        text: `${summary}. Next: ${nextStep}`,
-        remedies: this.read(host, nextStep),
+      ...[...ofVolumes, ...ofClaims].map((problem) => ({
+        text: formatProblemLine(problem),
+        problem,
+        remedies: [
+          ...this.listManualRemedies(host, problem),
+          ...problem.steps.flatMap((step) => this.remedyOf(host, step) ?? []),
+        ],
       })),
     ];
   }
 
-  /** The remedies in the order of the text. */
-  private read(host: Host, text: string): Remedy[] {
-    const { world, volumes } = this;
+  /** What the text of a problem advises before its commands: to bring machines back. */
+  private listManualRemedies(host: Host, { id, params, evidence }: Problem): Remedy[] {
+    const absent = {
+      'volume-primary-lost': params['primary'],
+      'volume-primary-lost-copy-current': params['primary'],
+      'volume-only-snapshot-left': params['primary'],
+      'volume-no-copy-available': params['machines'],
+      'volume-writes-lost': params['machine'],
+      'claim-superseded': evidence[1]?.text,
+    }[id as string];
+    const names = String(absent).match(/host\d/g) ?? [];
+    return names.map((name) => () => this.addServer(host, this.world.host(name)));
+  }
+
+  /** Carries out the command of a step, from its arguments. Undefined for a step that changes nothing. */
+  remedyOf(host: Host, { id, command }: Step): Remedy | undefined {
+    const { volumes } = this;
     const cluster = host.cluster!;
-    const phrases: [RegExp, (...words: string[]) => ReturnType<Remedy>][] = [
-      [/bring (host\d) back/g, (name) => this.addServer(host, world.host(name))],
-      [/nestor volume promote ([\w/-]+)/g, (target) => volumes.promote(cluster, target)],
-      [/nestor volume rollback (\S+) ([\w.-]+)/g, (target, name) => volumes.rollBack(cluster, target, name)],
-      [
-        /nestor volume delete-snapshot (\S+) ([\w.-]+)/g,
-        (target, name) => volumes.deleteSnapshot(cluster, target, name),
-      ],
-      [/nestor volume accept-loss (\S+)/g, (target) => volumes.acceptLoss(cluster, target)],
-      [/nestor volume adopt ([\w-]+)(?: --as (\S+))?/g, (volume, as) => volumes.adopt(cluster, volume, as)],
-      [/nestor volume discard ([\w-]+)/g, (volume) => volumes.discard(cluster, volume)],
-      [/nestor server backup restore <backup> --claim/g, () => this.servers.restoreClaim(host)],
-      [/join another server/g, () => this.addServer(host)],
-    ];
-    return phrases
-      .flatMap(([pattern, act]) => [...text.matchAll(pattern)].map((match) => ({ match, act })))
-      .sort((a, b) => a.match.index - b.match.index)
-      .map(
-        ({ match, act }) =>
-          () =>
-            act(...match.slice(1)),
-      );
+    const [, , , target = '', second = '', third] = command;
+    const remedies: Partial<Record<Step['id'], Remedy>> = {
+      'promote-standby': () => volumes.promote(cluster, target),
+      'roll-back-volume': () => volumes.rollBack(cluster, target, second),
+      'delete-snapshot': () => volumes.deleteSnapshot(cluster, target, second),
+      'accept-loss': () => volumes.acceptLoss(cluster, target),
+      'adopt-volume': () => volumes.adopt(cluster, target),
+      'adopt-volume-as': () => volumes.adopt(cluster, target, third),
+      'discard-volume': () => volumes.discard(cluster, target),
+      'restore-claim': () => this.servers.restoreClaim(host),
+      'print-join-command': () => this.addServer(host),
+    };
+    return remedies[id];
   }
 
   private adviseOutage(host: Host): Advice {

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { type Bus, createInProcessBus, createNatsBus } from '#bus';
-import { checkedPlan, type ClusterPki, type NetworkPlan, publisherThrough } from '#cluster';
+import { checkedPlan, type ClusterPki, type NetworkPlan, type OpenedStore, publisherThrough } from '#cluster';
 import { alwaysLeader, type BusInformerFactory, createInformerFactory } from '#controller';
+import { componentRef, createProblem, type Problem, quote } from '#diagnosis';
 import { systemClock } from '#machinery';
 import { nthAddress } from '#network';
 import { kubeletClientRequest } from '#pki';
@@ -12,7 +13,7 @@ import { electedComponents, gateway } from '../../../components';
 import { component as dns } from '../../../dns/component';
 import { inspectHost, type NodeHost, nodeNamesOf, type OwnNetwork, type RunningNodes } from '../../../node-agent';
 import { component as nodeAgent } from '../../../node-agent/component';
-import { component as store } from '../../../store/component';
+import { component as store, type StoreLimits } from '../../../store/component';
 import { type ClusterOptions } from './cluster-options';
 import { DatabaseOnDemand } from './database-on-demand';
 import { hostLoopback } from './image-access';
@@ -73,6 +74,7 @@ class Composition {
   private readonly hostIp: string;
   private readonly notes: string[] = [];
   private pki: ClusterPki | undefined;
+  private clients: ClientFactory | undefined;
 
   constructor(
     private readonly options: ClusterOptions,
@@ -146,6 +148,7 @@ class Composition {
 
     progress('starting controllers');
     const { clients, informers, components } = this.connect(pki, bus);
+    this.clients = clients;
     // The addresses of such nodes are of no use to the clients of a load balancer.
     const isUnreachable = hasRealPods && (host.networkError !== undefined || relay !== undefined);
     await Promise.all([this.startControllers(components, isUnreachable), runtime.prepare()]);
@@ -254,17 +257,22 @@ class Composition {
       { ip: loopback, port: 0 },
     );
     if (relayed !== undefined) add({ name: 'api port', stop: () => Promise.resolve(relayed.close()) });
-    const stored = await launcher.start(
-      store,
-      { open: (limits) => state.openStore({ ...limits, clock, logger }) },
-      launcher.settingsOf(store, { STORE_DATA_DIR: state.root }),
-    );
+    let storeMembers: OpenedStore['members'];
+    const open = async (limits: StoreLimits): Promise<OpenedStore> => {
+      const opened = await state.openStore({ ...limits, clock, logger });
+      storeMembers = opened.members;
+      return opened;
+    };
+    const storeSettings = launcher.settingsOf(store, { STORE_DATA_DIR: state.root, STORE_ENDS_QUOTA_ALARM: true });
+    const stored = await launcher.start(store, { open }, storeSettings);
+    const brokers = config.options.bus === undefined ? [] : [config.options.bus];
+    const parts = { storeMembers, brokers, listOwnProblems: () => this.listOwnProblems() };
     const settings = launcher.settingsOf(gateway, {
       ...gatewaySettings(pki, host, relayed?.port ?? config.options.port),
       GATEWAY_WORKERS: 'auto',
       ADVERTISE_ADDRESS: host === anyAddress ? this.hostIp : host,
     });
-    const { port } = await launcher.start(gateway, { store: stored.store, bus }, settings);
+    const { port } = await launcher.start(gateway, { store: stored.store, bus, parts }, settings);
     const server = `https://127.0.0.1:${port}`;
     launcher.supply({ API_SERVERS: [server] });
     await state.announce(pki, server);
@@ -274,6 +282,19 @@ class Composition {
         .catch((error: unknown) => logger.error({ err: error }, 'cannot write the renewed kubeconfig'));
     });
     return server;
+  }
+
+  /** What the components of this process say about themselves. The gateway adds the other problems. */
+  private listOwnProblems(): Problem[] {
+    const describe = (id: 'component-failing' | 'component-writes-refused', name: string, text: string): Problem =>
+      createProblem(id, componentRef(name), {}, { severity: 'warning', evidence: quote('error', text) });
+    const failures = this.started.flatMap((component) =>
+      (component.problems?.() ?? []).map((text) => describe('component-failing', component.name, text)),
+    );
+    const refusals = (this.clients?.refusedWrites.list() ?? []).map((text) =>
+      describe('component-writes-refused', text.split(': ')[0]!, text),
+    );
+    return [...failures, ...refusals];
   }
 
   /** Creates what all components share. */

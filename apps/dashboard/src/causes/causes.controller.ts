@@ -1,5 +1,5 @@
 import { Controller, Get, Query } from '@nestjs/common';
-import { type Catalogue, type Cause, causesOf, english, textOf } from '#diagnosis';
+import { type Catalogue, causesOf, english, type Problem, textOf } from '#diagnosis';
 import { type Coverage } from '#diagnosis/gather';
 import { badRequest } from '#machinery';
 import { type Session } from '../sessions/session';
@@ -9,7 +9,7 @@ import { Diagnoses } from './diagnoses';
 
 interface CauseList extends Coverage {
   /** `affected` has the first objects only. */
-  readonly items: readonly (Cause & { readonly affectedCount: number })[];
+  readonly items: readonly (Problem & { readonly affectedCount: number })[];
   readonly count: number;
   /** Earlier requests get the same response. */
   readonly refreshAfterMs: number;
@@ -51,7 +51,7 @@ function textIn(query: Parameters, key: string): string | undefined {
   return value || undefined;
 }
 
-function itemOf(cause: Cause, catalogue: Catalogue): CauseList['items'][number] {
+function itemOf(cause: Problem, catalogue: Catalogue): CauseList['items'][number] {
   const { affected } = cause;
   return {
     ...cause,

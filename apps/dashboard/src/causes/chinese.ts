@@ -1,9 +1,13 @@
 import { type Catalogue } from '#diagnosis';
+import { chineseClusterProblems } from './chinese-cluster';
+import { chineseSteps } from './chinese-steps';
 
 /** The Chinese texts of all causes. It is as long as the English catalogue, and has its order. */
 export const chinese: Catalogue = {
   didYouMean: '您是否想写“{suggestion}”？',
+  steps: chineseSteps,
   causes: {
+    ...chineseClusterProblems,
     'manifest-rejected': { summary: '清单被拒绝：{message}', nextStep: '请更正清单。' },
     'object-missing': { summary: '{kind}“{name}”不存在。', nextStep: '请检查名称和命名空间。' },
     'host-not-routed': {
@@ -70,7 +74,7 @@ export const chinese: Catalogue = {
     },
     'service-account-missing': {
       summary: 'ServiceAccount“{name}”不存在，因此无法创建 Pod。',
-      nextStep: '请更正 serviceAccountName，或运行：kubectl create serviceaccount {name} -n {namespace}',
+      nextStep: '请更正 serviceAccountName，或创建该 ServiceAccount。',
     },
     'claim-missing': {
       summary: 'PersistentVolumeClaim“{name}”不存在。',
@@ -95,11 +99,11 @@ export const chinese: Catalogue = {
     },
     'limit-range-violated': {
       summary: '无法创建 Pod：其资源超出了命名空间的 LimitRange。',
-      nextStep: '请调整请求和限制使其符合范围：kubectl describe limitrange -n {namespace}',
+      nextStep: '请修改请求和限制，使其符合要求。',
     },
     'default-limit-too-low': {
       summary: '无法创建 Pod：其请求的 {resource} 超过了默认获得的限制 {limit}。',
-      nextStep: '请在容器中设置 {resource} 的限制，或提高默认值：kubectl describe limitrange -n {namespace}',
+      nextStep: '请在容器中为 {resource} 设置限制，或调高默认值。',
     },
     'pod-security-violated': {
       summary: '无法创建 Pod：违反了 Pod 安全级别“{level}”。',
@@ -120,7 +124,7 @@ export const chinese: Catalogue = {
     'pods-rejected': { summary: '无法创建 Pod：被 API 服务器拒绝。', nextStep: '请在 Pod 模板中更正证据指出的问题。' },
     'storage-class-missing': {
       summary: 'StorageClass“{name}”不存在，因此申领一直处于 Pending 状态。',
-      nextStep: '请创建该存储类，或用以下命令列出的存储类重新创建申领：kubectl get storageclass',
+      nextStep: '请创建该存储类，或使用已有的存储类重新创建申领。',
     },
     'default-storage-class-missing': {
       summary: '申领未指定 StorageClass，且集群没有默认存储类。',
@@ -137,11 +141,11 @@ export const chinese: Catalogue = {
     },
     'replicated-volume-problem': {
       summary: '复制卷存在问题：{problem}。',
-      nextStep: '您或管理员可以执行：{step}。',
+      nextStep: '其状况建议：{step}',
     },
     'claim-beyond-size': {
       summary: '此 PVC 的数据超过了其容量。磁盘将满时，向其写入的 Pod 会被停止。',
-      nextStep: '请用 kubectl edit pvc {name} -n {namespace} 扩容，或删除文件。没有控制器的 Pod 仍可挂载它。',
+      nextStep: '请调高申领的存储请求，或删除文件。没有控制器的 Pod 仍可挂载它。',
     },
     'claim-fills-disk': {
       summary: '此 PVC 占满了节点的磁盘，因此向其写入的 Pod 已被停止。',
@@ -153,7 +157,7 @@ export const chinese: Catalogue = {
     },
     'claim-superseded': {
       summary: '集群已恢复到较早的时间点，而该申领此后有过其他数据。',
-      nextStep: '请管理员运行 nestor status 给出的 nestor volume adopt 命令，为其选择数据。',
+      nextStep: '需要由管理员为其选择数据。已停机的机器上可能有更新的数据，请先将其恢复。',
     },
     'volume-snapshot-fails': {
       summary: '该 VolumeSnapshot 未就绪，无法用它还原申领。',
@@ -177,7 +181,7 @@ export const chinese: Catalogue = {
     },
     'needs-kubelet': {
       summary: 'Pod 需要 {path}，只有运行 kubelet 和 CRI 运行时的节点才提供它。',
-      nextStep: '请在通过 nestor node join --kubelet 加入的工作节点上运行它，或关闭使用该路径的功能。',
+      nextStep: '请在以 --kubelet 参数加入的工作节点上运行它，或关闭使用该路径的功能。',
     },
     'needs-docker': {
       summary: 'Pod 需要 {path}，但其节点不使用 Docker 运行 Pod。',
@@ -216,15 +220,15 @@ export const chinese: Catalogue = {
     'too-many-pods': { summary: '无法调度 Pod：各节点的 Pod 数量已达上限。', nextStep: '请删除一些 Pod，或添加节点。' },
     'node-selector-unmatched': {
       summary: '没有节点匹配 Pod 的节点选择器或节点亲和性（{selector}）。',
-      nextStep: '请更正它，或为节点添加标签：kubectl get nodes --show-labels',
+      nextStep: '请更正它，或为节点添加标签。',
     },
     'nodes-cordoned': {
       summary: '无法调度 Pod：合适的节点均已被封锁。',
-      nextStep: '请对某个节点运行 kubectl uncordon。',
+      nextStep: '请在维护结束后解除节点的封锁。',
     },
     'nodes-refuse-pods': {
       summary: 'Pod 无法调度：节点磁盘空间或内存不足、已宕机，或已预留给其他 Pod。',
-      nextStep: '请管理员运行 nestor why --all-namespaces 以查明原因。',
+      nextStep: '管理员可以查看节点拒绝 Pod 的原因。',
     },
     'taint-not-tolerated': {
       summary: '无法调度 Pod：它不容忍污点 {taint}。',
@@ -252,7 +256,7 @@ export const chinese: Catalogue = {
     },
     'storage-capacity-lacking': {
       summary: '没有节点报告有足够的可用存储来满足该 Pod 的存储声明。',
-      nextStep: '请减少请求量，或检查 CSI 驱动是否在运行：kubectl get csistoragecapacities -A',
+      nextStep: '请减少请求量，或检查 CSI 驱动是否在运行并发布 CSIStorageCapacity 对象。',
     },
     'scheduler-absent': {
       summary: '调度器“{name}”尚未处理此 Pod。',
@@ -273,11 +277,11 @@ export const chinese: Catalogue = {
     },
     'pull-secret-missing': {
       summary: '无法拉取镜像“{image}”，且拉取 Secret“{name}”不存在。',
-      nextStep: '请用 kubectl create secret docker-registry 在命名空间 {namespace} 中创建它，或更正名称。',
+      nextStep: '请在命名空间 {namespace} 中将其创建为 docker-registry 类型的 Secret，或更正名称。',
     },
     'pull-secret-wrong-type': {
       summary: '无法拉取镜像“{image}”，且 Secret“{name}”不是镜像仓库凭据。',
-      nextStep: '请用 kubectl create secret docker-registry 重新创建它。',
+      nextStep: '请将其重新创建为 docker-registry 类型的 Secret。',
     },
     'pull-secret-unused': {
       summary: '无法拉取镜像“{image}”：其镜像仓库要求登录，而 Pod 没有 imagePullSecrets。',
@@ -293,12 +297,11 @@ export const chinese: Catalogue = {
     },
     'image-unauthorized': {
       summary: '无法拉取镜像“{image}”：它是私有镜像或不存在。',
-      nextStep:
-        '请检查镜像名称和 imagePullSecrets 中的凭据。如果没有镜像仓库，请用 nestor image load 将其导入此命名空间。',
+      nextStep: '请检查其名称以及 imagePullSecrets 中的凭据。如果没有镜像仓库，请将镜像上传到此命名空间。',
     },
     'image-upload-unavailable': {
       summary: '无法从服务器获取已上传的镜像“{image}”。',
-      nextStep: '请在服务器上运行 nestor status。如果镜像已丢失，请重新上传并重启工作负载。',
+      nextStep: '请启动拥有该镜像的服务器。如果镜像已丢失，请重新上传并重启工作负载。',
     },
     'image-rate-limited': {
       summary: '无法拉取镜像“{image}”：镜像仓库限制了拉取频率。',
@@ -336,7 +339,7 @@ export const chinese: Catalogue = {
     },
     'selector-matches-nothing': {
       summary: 'Service 的选择器 {selector} 不匹配任何 Pod，因此它没有端点。',
-      nextStep: '请使其与 Pod 模板的标签一致：kubectl get pods -n {namespace} --show-labels',
+      nextStep: '请使其与 Pod 模板的标签匹配。',
     },
     'selector-of-other-workload': {
       summary: 'Service 选中了 {selected}，但它没有该 targetPort。此 Service 似乎是为 {intended} 准备的。',
@@ -433,7 +436,7 @@ export const chinese: Catalogue = {
     },
     'ingress-class-missing': {
       summary: 'IngressClass“{name}”不存在，因此没有控制器处理此 Ingress。',
-      nextStep: '请安装其控制器，或使用以下命令列出的类：kubectl get ingressclass',
+      nextStep: '请安装其控制器，或使用已有的类。',
     },
     'default-ingress-class-missing': {
       summary: 'Ingress 未指定类，且集群没有默认类。',
@@ -445,7 +448,7 @@ export const chinese: Catalogue = {
     },
     'host-shared': {
       summary: '另一个命名空间的 Ingress 也服务同一主机，可能会收到其请求。',
-      nextStep: '如非有意，请删除其中之一。nestor team add 可为一个团队保留域名。',
+      nextStep: '如非有意为之，请删除其中之一。管理员可以为某个团队保留域名。',
     },
     'backend-protocol-wrong': {
       summary: 'Ingress 向 Service“{name}”发送 {used}，但其 Pod 使用 {needed}。',
@@ -485,11 +488,11 @@ export const chinese: Catalogue = {
     },
     'tls-secret-missing': {
       summary: 'TLS Secret“{name}”不存在。',
-      nextStep: '请用 kubectl create secret tls 在命名空间 {namespace} 中创建它，或检查其签发者。',
+      nextStep: '请在命名空间 {namespace} 中将其创建为 tls 类型的 Secret，或检查其颁发者。',
     },
     'certificate-invalid': {
       summary: 'Secret“{name}”的 tls.crt 中没有有效证书。',
-      nextStep: '请用 kubectl create secret tls 从 PEM 文件重新创建它。',
+      nextStep: '请使用 PEM 文件将其重新创建为 tls 类型的 Secret。',
     },
     'certificate-expired': {
       summary: 'Secret“{name}”中的证书已于 {date} 过期。',
@@ -505,7 +508,7 @@ export const chinese: Catalogue = {
     },
     'gateway-class-missing': {
       summary: 'GatewayClass“{name}”不存在，因此没有控制器处理此 Gateway。',
-      nextStep: '请安装其控制器，或使用以下命令列出的类：kubectl get gatewayclass',
+      nextStep: '请安装其控制器，或使用已有的 GatewayClass。',
     },
     'route-not-accepted': {
       summary: 'Gateway“{name}”不接受此路由（{reason}）。',
@@ -900,23 +903,23 @@ export const chinese: Catalogue = {
     },
     'rollout-paused': {
       summary: 'Deployment 已暂停，因此其更改不会发布。',
-      nextStep: '请运行：kubectl rollout resume deployment/{name} -n {namespace}',
+      nextStep: '请在修改完成后继续上线。',
     },
     'statefulset-rollout-blocked': {
       summary: 'StatefulSet 已有新模板，但仍在等待旧模板的故障 Pod“{pod}”。',
-      nextStep: '请运行：kubectl delete pod {pod} -n {namespace}',
+      nextStep: '请删除该 Pod。StatefulSet 会用新模板重新创建它。',
     },
     'statefulset-pod-stranded': {
       summary: 'StatefulSet 不会替换 Pod“{pod}”，因为失联的节点 {node} 可能仍在运行它。',
-      nextStep: '请启动该机器；或者确认它已关机，然后运行：kubectl delete pod {pod} -n {namespace} --force',
+      nextStep: '请启动该机器，或确认它已关机。',
     },
     'rollout-stuck': {
       summary: '发布已超过其进度期限。',
-      nextStep: '请检查其 Pod，或回滚：kubectl rollout undo deployment/{name} -n {namespace}',
+      nextStep: '请检查其 Pod，或回退。',
     },
     'resource-not-ready': {
       summary: '该 {kind} 的控制器报告它尚未就绪。',
-      nextStep: '请用 kubectl describe 查看它的状态和事件，并查看其控制器的日志。',
+      nextStep: '请查看其状态、事件及其控制器的日志。',
     },
     'budget-blocks-drain': {
       summary: 'PodDisruptionBudget 不允许任何驱逐，因此无法排空节点 {node}。',
@@ -941,7 +944,7 @@ export const chinese: Catalogue = {
     },
     'replicas-share-machine': {
       summary: '全部 {count} 个副本都在 {node} 上运行，该机器一旦故障，它们将全部停止。',
-      nextStep: '请将部分副本替换为其他机器上的 Pod：nestor spread {workload} -n {namespace}',
+      nextStep: '请将部分副本替换为其他机器上的 Pod。',
     },
   },
 };

@@ -1,10 +1,10 @@
-import { type Cause, causesOf, diagnose, findCrowdingNotes } from '#diagnosis';
+import { causesOf, diagnose, findCrowdingNotes, type Problem } from '#diagnosis';
 import { type Coverage, gather, type GatherOptions, type Inspector, investigate } from '#diagnosis/gather';
 import { type JsonValue } from '#machinery';
 import { parseBody } from '../cluster/parse-body';
 
 export interface FoundCauses extends Coverage {
-  readonly causes: readonly Cause[];
+  readonly causes: readonly Problem[];
 }
 
 export interface ClusterAccess {

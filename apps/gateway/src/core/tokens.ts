@@ -15,3 +15,5 @@ export const ELECTOR = Symbol('LeaderElector');
 export const UPLOADS = Symbol('uploads');
 /** `ServersHandler`. Absent if the gateway has no supervisor. */
 export const SERVERS = Symbol('servers');
+/** `ClusterParts`: what else belongs to the cluster. */
+export const CLUSTER_PARTS = Symbol('cluster parts');

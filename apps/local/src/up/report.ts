@@ -1,5 +1,6 @@
 import { dirname, join } from 'node:path';
 import { type ClusterReport, dataDirectory } from '#cluster';
+import { type Problem } from '#diagnosis';
 import { terminalText } from '#machinery';
 import { type OutputOptions, printJson } from '#terminal';
 import { describeNextSteps } from './next-steps';
@@ -7,11 +8,17 @@ import { summarize } from './summary';
 
 const maximumListed = 10;
 
-/** Formats the status of a running cluster for `up` and `status`. */
-export function describe(report: ClusterReport, now: number): string {
+/**
+ * Formats the status of a running cluster for `up` and `status`.
+ * @param causes the problems that the caller prints itself. The report's lines that they quote are left out
+ */
+export function describe(report: ClusterReport, now: number, causes: readonly Problem[] = []): string {
+  const quoted = causes.flatMap(({ evidence }) => evidence.map(({ text }) => text));
+  const isUnquoted = (line: string): boolean => !quoted.includes(line);
+  const isDegraded = report.phase === 'ready' && causes.some(({ id }) => id !== 'component-writes-refused');
   const age = Math.max(0, Math.round((now - report.startedAt) / 1000));
   const lines = [
-    `Cluster     ${describePhase(report)}`,
+    `Cluster     ${isDegraded ? 'degraded' : describePhase(report)}`,
     `API server  ${report.server}`,
     `Kubeconfig  ${report.kubeconfig}`,
     ...(report.context === undefined ? [] : [`Context     ${report.context.name} in ${report.context.file}`]),
@@ -22,8 +29,8 @@ export function describe(report: ClusterReport, now: number): string {
     ...(report.registry === undefined ? [] : [`Registry    ${report.registry}`]),
     `Runtime     ${report.runtime}, ${report.nodes} ${report.nodes === 1 ? 'node' : 'nodes'}`,
     `Process     ${report.pid}, up for ${age} s`,
-    ...labelled('Problem', report.problems),
-    ...labelled('Waiting', report.refusedWrites),
+    ...labelled('Problem', report.problems?.filter(isUnquoted)),
+    ...labelled('Waiting', report.refusedWrites?.filter(isUnquoted)),
   ];
   return [...lines, ...[...report.notes, ...(report.contextNotes ?? [])].map((note) => `\nNote: ${note}`)].join('\n');
 }

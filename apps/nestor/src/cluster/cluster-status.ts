@@ -1,3 +1,4 @@
+import { formatProblemLine, formatProblems, type Reader } from '#diagnosis';
 import { type ServerStatus } from '#servers-api/operations';
 import { alignColumns } from '#terminal';
 import { type ClusterStatus } from '../../../server';
@@ -5,10 +6,15 @@ import { describeSummaries } from '../volume/list';
 
 function describeNode(node: ClusterStatus['nodes'][number] | undefined): string {
   if (node === undefined) return 'unknown';
+  if (node.isUnreachable) return 'unreachable';
   return node.ready ? node.pressure.join(', ') || (node.isCordoned ? 'ready, cordoned' : 'ready') : 'not ready';
 }
 
-export function describeCluster({ servers, nodes, notes = [], replicatedVolumes }: ClusterStatus): string {
+export function describeCluster(status: ClusterStatus, reader?: Reader): string {
+  const { servers, nodes, notes = [], risks = [], replicatedVolumes } = status;
+  // A cluster without servers reports only its problems.
+  if (servers.length === 0)
+    return [status.healthy ? 'The components and the nodes of the cluster work.' : [], notes].flat().join('\n');
   const reports = servers.filter((server): server is ServerStatus => !('error' in server));
   const machines = [
     ...servers.map((server) => {
@@ -35,19 +41,22 @@ export function describeCluster({ servers, nodes, notes = [], replicatedVolumes 
   const names = [...new Set(reports.flatMap(({ processes }) => processes.map(({ name }) => name)))];
   const components = names.map((name) => [
     name,
-    ...reports.map(({ processes }) => {
-      const found = processes.find((one) => one.name === name);
+    ...servers.map((server) => {
+      if ('error' in server) return 'unknown';
+      const found = server.processes.find((one) => one.name === name);
       if (found === undefined) return '-';
       const restarts = found.restarts === 0 ? '' : ` (restarts: ${found.restarts})`;
       return `${found.problem === undefined ? 'ready' : 'not ready'}${restarts}`;
     }),
   ]);
-  const lines = [...sectionLines(reports), ...notes];
+  const riskLines = risks.map((risk) => formatProblemLine(risk));
+  const lines = [...sectionLines(reports), ...notes.filter((note) => !riskLines.includes(note))];
   return [
     alignColumns([['MACHINE', 'ADDRESS', 'ROLE', 'STATUS', 'VERSION', 'CERTIFICATES EXPIRE'], ...machines]),
-    ...(reports.length === 0 ? [] : [alignColumns([['COMPONENT', ...reports.map(({ name }) => name)], ...components])]),
+    ...(reports.length === 0 ? [] : [alignColumns([['COMPONENT', ...servers.map(({ name }) => name)], ...components])]),
     ...(replicatedVolumes === undefined ? [] : [describeSummaries(replicatedVolumes)]),
     ...(lines.length === 0 ? [] : [lines.join('\n')]),
+    ...(risks.length === 0 ? [] : [formatProblems(risks, { label: 'NOTE', reader })]),
   ].join('\n\n');
 }
 

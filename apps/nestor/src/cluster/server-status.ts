@@ -1,18 +1,41 @@
-import { type AdministratorOptions, serverDirectory } from '#cluster';
-import { terminalText, UserError } from '#machinery';
+import { type AdministratorOptions, asAdministrator, serverDirectory } from '#cluster';
+import { type ClusterProblems, formatProblemLine, formatProblems, problemsPath } from '#diagnosis';
+import { countOf, hasReason, terminalText, UserError } from '#machinery';
+import { NoServersError, type ServersClient } from '#servers-api/client';
 import { type OutputOptions, printJson } from '#terminal';
 import { clusterStatus, type ClusterStatus } from '../../../server';
+import { findReader } from '../options/reader';
 import { findRemoteServers } from '../options/remote-servers';
 import { describeCluster } from './cluster-status';
 
-/** `nestor status` for a cluster of servers. Fails if anything in the cluster is wrong. */
+/** `nestor status` for a cluster of servers, and for any cluster in a kubeconfig. Fails if anything in the cluster is wrong. */
 export async function printClusterStatus(options: OutputOptions & AdministratorOptions): Promise<void> {
   const servers = await findRemoteServers(options);
-  const status = servers
-    ? (await servers.list<{ status: ClusterStatus }>('servers')).status
-    : await clusterStatus(serverDirectory(options.dataDir));
+  const status = servers ? await askCluster(servers, options) : await clusterStatus(serverDirectory(options.dataDir));
+  const { causes, risks = [], problems } = status;
+  const reader = await findReader(options, [...(causes ?? []), ...risks]);
   if (options.output === 'json') printJson(status);
-  else console.log(describeCluster(status));
-  if (!status.healthy)
-    throw new UserError(`the cluster is not healthy:\n  ${status.problems.map(terminalText).join('\n  ')}`);
+  else console.log(describeCluster(status, reader));
+  if (status.healthy) return;
+  // A server of version 0.3.0 sends only lines.
+  const list = causes ? `\n${formatProblems(causes, { reader })}` : `  ${problems.map(terminalText).join('\n  ')}`;
+  throw new UserError(`the cluster is not healthy: it has ${countOf(problems.length, 'problem')}.\n${list}`);
+}
+
+async function askCluster(servers: ServersClient, options: AdministratorOptions): Promise<ClusterStatus> {
+  try {
+    return (await servers.list<{ status: ClusterStatus }>('servers')).status;
+  } catch (error) {
+    if (!(error instanceof NoServersError)) throw error;
+    const { problems: causes, isPartial } = await asAdministrator(options, async (client) => {
+      const response = await client.raw({ method: 'GET', path: problemsPath }).catch((failure: unknown) => {
+        // Upstream Kubernetes, and older versions.
+        throw hasReason(failure, 'NotFound') ? error : failure;
+      });
+      return response as unknown as ClusterProblems;
+    });
+    const notes = isPartial ? ['You may not see the whole cluster, so there may be other problems.'] : [];
+    const problems = causes.map((problem) => formatProblemLine(problem));
+    return { healthy: causes.length === 0, causes, problems, notes, servers: [], nodes: [] };
+  }
 }

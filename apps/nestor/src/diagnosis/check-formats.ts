@@ -1,13 +1,13 @@
 import { relative, sep } from 'node:path';
 import { version } from '#cluster';
-import { formatCauses, formatRef } from '#diagnosis';
+import { formatProblems, formatRef, summarizeAdvice } from '#diagnosis';
 import { type CheckReport, type LocatedCause, type Location } from '#diagnosis/check';
 import { countOf, terminalText } from '#machinery';
 
 const levels = { critical: 'error', warning: 'warning' } as const;
 const at = ({ file, line }: Location): string => `${terminalText(file)}:${line}:`;
-const messageOf = ({ object, summary, nextStep }: LocatedCause): string =>
-  `${formatRef(object)}: ${summary}\n${nextStep}`;
+const messageOf = (cause: LocatedCause): string =>
+  `${formatRef(cause.object)}: ${cause.summary}\n${summarizeAdvice(cause)}`;
 
 export function* textLines(
   { causes, assumptions, unchecked, leniencies, suppressed }: CheckReport,
@@ -16,7 +16,7 @@ export function* textLines(
   for (const cause of causes) {
     // The simulated pods have names that the real ones will not have.
     const affected = cause.affected.filter(({ kind }) => kind !== 'Pod');
-    yield `${at(cause)} ${formatCauses([{ ...cause, affected }])}\n  id:      ${cause.id}\n`;
+    yield `${at(cause)} ${formatProblems([{ ...cause, affected }])}\n  id:      ${cause.id}\n`;
   }
   for (const cause of suppressed) yield `${at(cause)} note: ${cause.id} is suppressed: ${terminalText(cause.reason)}`;
   for (const cause of assumptions)

@@ -1,12 +1,14 @@
 import { type Command } from 'commander';
 import { createHttpClient } from '#client';
 import { type AdministratorOptions } from '#cluster';
-import { formatCauses, formatRef, type Unread } from '#diagnosis';
+import { formatProblems, formatRef, type Reader, type Unread } from '#diagnosis';
+import { readClusterProblems } from '#diagnosis/gather';
 import { Inquiry, objectNames, type Report } from '#diagnosis/why';
 import { inspectorFor } from '#inspection';
 import { countOf, groupBy, hasReason, systemClock, terminalText, UserError } from '#machinery';
 import { alignColumns, type OutputOptions, printJson } from '#terminal';
 import { callerAccess } from '../options/caller';
+import { readerOfAccess } from '../options/reader';
 import { exitByCauses } from './exit-code';
 
 interface WhyOptions extends AdministratorOptions, OutputOptions {
@@ -15,6 +17,8 @@ interface WhyOptions extends AdministratorOptions, OutputOptions {
   readonly from?: string;
   readonly to?: string;
   readonly inspect: boolean;
+  /** For a server's alerts, which know the problems of the cluster already. */
+  readonly onlyWorkloads?: boolean;
   /** In seconds. */
   readonly inspectTime?: number;
 }
@@ -32,24 +36,24 @@ export function why(words: readonly string[], options: WhyOptions, command: Comm
       allNamespaces,
       home: access.namespace ?? 'default',
     };
+    const clusterProblems = options.onlyWorkloads
+      ? undefined
+      : readClusterProblems(client, [scope.namespace ?? scope.home]);
     try {
-      const report = await ask(
-        new Inquiry(
-          client,
-          scope,
-          options.inspect ? inspectorFor(access) : undefined,
-          options.inspectTime && options.inspectTime * 1000,
-        ),
-      );
+      const inspector = options.inspect ? inspectorFor(access) : undefined;
+      const inspectionMs = options.inspectTime && options.inspectTime * 1000;
+      const report = await ask(new Inquiry(client, scope, { inspector, inspectionMs, clusterProblems }));
       if (options.output === 'json') printJson(report);
-      else printReport(report);
+      else printReport(report, await readerOfAccess(access, options, [...report.causes, ...(report.notes ?? [])]));
       return report.causes.length;
     } catch (error) {
       if (hasReason(error, 'Unauthorized'))
         throw new UserError(`${access.server} rejects the credentials of the context "${access.context}"`);
-      if (hasReason(error, 'ServiceUnavailable', 'Timeout'))
-        throw new UserError(`cannot read the cluster of the context "${access.context}": ${error.message}`);
-      throw error;
+      if (!hasReason(error, 'ServiceUnavailable', 'Timeout')) throw error;
+      // A gateway without its store can still say which members are missing.
+      const { problems = [] } = (await clusterProblems) ?? {};
+      const known = problems.length === 0 ? '' : `\n\n${formatProblems(problems)}`;
+      throw new UserError(`cannot read the cluster of the context "${access.context}": ${error.message}${known}`);
     } finally {
       await client.close();
     }
@@ -73,12 +77,13 @@ function questionOf(words: readonly string[], { from, to }: WhyOptions): (inquir
   return (inquiry) => inquiry.objects(names);
 }
 
-function printReport({ causes, notes = [], route = [], hops = [], steps = [], checked, unread }: Report): void {
+function printReport(report: Report, reader: Reader): void {
+  const { causes, notes = [], route = [], hops = [], steps = [], checked, unread } = report;
   if (route.length > 0) console.log(`Served by ${route.map(formatRef).join(' → ')} in ${route[0]?.namespace}\n`);
   const rows = [...hops, ...steps];
   if (rows.length > 0) console.log(`${alignColumns(rows.map(({ name, result, detail }) => [name, result, detail]))}\n`);
-  if (causes.length > 0) console.log(`${formatCauses(causes)}\n`);
-  if (notes.length > 0) console.log(`${formatCauses(notes, 'NOTE')}\n`);
+  if (causes.length > 0) console.log(`${formatProblems(causes, { reader })}\n`);
+  if (notes.length > 0) console.log(`${formatProblems(notes, { label: 'NOTE', reader })}\n`);
   const last = steps.at(-1);
   if (last?.result === 'failed') console.log(`The connection stops at: ${last.name}.`);
   else if (causes.length === 0 && rows.some(({ result }) => result !== 'ok'))

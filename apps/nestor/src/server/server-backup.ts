@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { type AdministratorOptions } from '#cluster';
 import { formatBytes, formatTime, UserError } from '#machinery';
-import { type BackupList } from '#servers-api';
+import { type BackupList, backupState } from '#servers-api';
 import { alignColumns, type OutputOptions, printJson, reserveStandardOutput, terminalDialog } from '#terminal';
 import { backupProblems, ClusterBackups, restoreFromBackup } from '../../../server';
 import { findRemoteServers } from '../options/remote-servers';
@@ -53,7 +53,7 @@ export async function showBackups(
     return console.log(`There are no backups${location ? ` in ${location}` : '. Take one with nestor server backup'}.`);
   const rows = backups.map(({ createdAt, bytes: size, volumes, server = '-', name, url = name, ...gaps }) => [
     formatTime(Date.parse(createdAt)),
-    backupProblems(gaps).length + gaps.missingVolumes.length > 0 ? 'incomplete' : 'verified',
+    backupState(gaps),
     size === undefined ? '-' : formatBytes(size),
     volumes === undefined
       ? `${gaps.missingVolumes.length} missing`

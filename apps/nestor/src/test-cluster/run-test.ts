@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { type Cause, formatCauses } from '#diagnosis';
+import { formatProblems, type Problem } from '#diagnosis';
 import { ChildExit } from '#terminal';
 import { runTestCommand, StartError, type TestClusterOptions } from '../../../test-kit/commands';
 
@@ -31,9 +31,9 @@ function commandLineFor({ nodes, without, filename = [] }: TestClusterOptions): 
   return [process.execPath, process.argv[1] ?? '', 'test', ...flags, '--'];
 }
 
-function printCauses(causes: readonly Cause[], hadPods: boolean): void {
+function printCauses(causes: readonly Problem[], hadPods: boolean): void {
   if (causes.length > 0)
-    console.error(`\nThe command has failed. In its cluster:\n\n${formatCauses(causes.slice(0, CAUSES_SHOWN))}`);
+    console.error(`\nThe command has failed. In its cluster:\n\n${formatProblems(causes.slice(0, CAUSES_SHOWN))}`);
   if (causes.length > CAUSES_SHOWN) console.error(`\n… and ${causes.length - CAUSES_SHOWN} more causes`);
   if (hadPods) console.error(SIMULATION_NOTE);
 }

@@ -1,9 +1,11 @@
 import { type AdministratorOptions } from '#cluster';
+import { formatProblems } from '#diagnosis';
 import { formatBytes, terminalText } from '#machinery';
-import { type UnclaimedData } from '#servers-api';
+import { type Standby, type UnclaimedData, type VolumeSummary } from '#servers-api';
 import { alignColumns, type OutputOptions, printJson, terminalDialog } from '#terminal';
-import { describeAge, type VolumeSummary } from '#volumes/replicated';
+import { describeAge } from '#volumes/replicated';
 import { VolumeCommands } from '../../../server';
+import { findReader } from '../options/reader';
 
 /** `nestor volume list`. */
 export async function printVolumes(
@@ -14,7 +16,10 @@ export async function printVolumes(
   if (options.unclaimed)
     return console.log(unclaimed.length === 0 ? 'All data has a claim.' : describeUnclaimed(unclaimed));
   console.log(all.length === 0 ? 'There are no replicated volumes.' : describeSummaries(all));
-  for (const { claim, problem } of all) if (problem !== undefined) console.log(`\n${claim}: ${terminalText(problem)}`);
+  const causes = all.flatMap(({ cause }) => cause ?? []);
+  if (causes.length > 0) console.log(`\n${formatProblems(causes, { reader: await findReader(options, causes) })}`);
+  for (const { claim, cause, problem } of all)
+    if (cause === undefined && problem !== undefined) console.log(`\n${claim}: ${terminalText(problem)}`);
   if (unclaimed.length > 0) console.log(`\n${describeUnclaimed(unclaimed)}`);
 }
 
@@ -32,14 +37,26 @@ export function describeSummaries(volumes: readonly VolumeSummary[]): string {
   const rows = volumes.map((volume) => [
     volume.isReleased ? `none (${volume.volume})` : volume.claim,
     formatBytes(volume.bytes),
-    volume.usedBytes === undefined ? '-' : formatBytes(volume.usedBytes),
-    volume.primary + (volume.movingTo === undefined ? '' : ` (moving to ${volume.movingTo})`),
-    volume.standbys
-      .map(({ node, ageSeconds }) => `${node} (${describeAge((ageSeconds ?? Infinity) * 1000)})`)
-      .join(', ') || 'none',
+    describeUse(volume),
+    volume.primary +
+      (volume.isPrimaryReady === false ? ' (not ready)' : '') +
+      (volume.movingTo === undefined ? '' : ` (moving to ${volume.movingTo})`),
+    volume.standbys.map((standby) => `${standby.node} (${describeStandby(standby, volume)})`).join(', ') || 'none',
     String(volume.kept),
   ]);
   return alignColumns([['CLAIM', 'SIZE', 'USED', 'PRIMARY', 'STANDBYS', 'KEPT SNAPSHOTS'], ...rows]);
+}
+
+function describeUse({ usedBytes, isPrimaryReady }: VolumeSummary): string {
+  if (isPrimaryReady === false) return 'unknown';
+  return usedBytes === undefined ? '-' : formatBytes(usedBytes);
+}
+
+/** Only a machine that responds can confirm that a copy is current. */
+function describeStandby({ ageSeconds, isReady }: Standby, { isPrimaryReady }: VolumeSummary): string {
+  if (isReady === false) return 'unknown';
+  if (ageSeconds === 0 && isPrimaryReady === false) return 'as of the last contact';
+  return describeAge((ageSeconds ?? Infinity) * 1000);
 }
 
 /** `nestor volume snapshots`. */

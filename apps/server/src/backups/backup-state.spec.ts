@@ -1,3 +1,4 @@
+import { summarizeWithEvidence } from '#diagnosis';
 import { parseCronSchedule } from '#machinery';
 import { type BackupSummary } from '#servers-api';
 import { describeState, dueAt, describeUnsavedVolumes, readState } from './backup-state';
@@ -23,13 +24,18 @@ it('counts from the last backup, and retries a failed one after an hour', () => 
 
 it.each([
   [{ last }, false, 17, []],
-  [{ last }, false, 18, ['is overdue']],
+  [{ last }, false, 18, ['has not been taken']],
   [{ last, attempt }, true, 18, []],
-  [{ last, attempt }, false, 16, ['on b failed: it was interrupted']],
-  [{ last, attempt: { ...attempt, error: 'AccessDenied' } }, false, 18, ['failed: AccessDenied', 'is overdue']],
-  [{ last: { ...last, problems: ['c is down'] } }, false, 11, ['incomplete: c is down']],
+  [{ last, attempt }, false, 16, ['on b has failed (it was interrupted)']],
+  [
+    { last, attempt: { ...attempt, error: 'AccessDenied' } },
+    false,
+    18,
+    ['failed (AccessDenied)', 'has not been taken'],
+  ],
+  [{ last: { ...last, problems: ['c is down'] } }, false, 11, ['incomplete (c is down)']],
 ])('reports the problems of state %#', (state, isRunning, now, problems) => {
-  expect(describeState(state, schedule, isRunning, now * hour).problems).toEqual(
+  expect(describeState(state, schedule, isRunning, now * hour).problems.map(summarizeWithEvidence)).toEqual(
     problems.map((text): unknown => expect.stringContaining(text)),
   );
 });
@@ -51,7 +57,11 @@ it('names the volumes of workers and of servers that are down', () => {
 it('reports volumes that are a day old and in no backup', () => {
   const volumes = ['2026-03-01', '2026-03-05', '2026-03-10'].map((createdAt) => ({ createdAt }));
   const after = (createdAt?: string) =>
-    describeUnsavedVolumes(volumes, { last: (createdAt && { createdAt }) as never }, Date.parse('2026-03-10T12:00Z'));
+    describeUnsavedVolumes(
+      volumes,
+      { last: (createdAt && { createdAt }) as never },
+      Date.parse('2026-03-10T12:00Z'),
+    ).map(({ summary }) => summary);
   expect(after()).toEqual([expect.stringContaining('2 of 3')]);
   expect(after('2026-03-03')).toEqual([expect.stringContaining('1 of 3')]);
   expect(after('2026-03-06')).toEqual([]);

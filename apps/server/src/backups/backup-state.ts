@@ -1,4 +1,5 @@
 import { stat } from 'node:fs/promises';
+import { clusterRef, createProblem, type Problem, quote } from '#diagnosis';
 import {
   type CronSchedule,
   errorMessage,
@@ -8,11 +9,12 @@ import {
   parseCronSchedule,
   UserError,
 } from '#machinery';
-import { type BackupSummary } from '#servers-api';
-import { type ClusterVolume, type StatusSection } from '#servers-api/operations';
+import { backupState, type BackupSummary } from '#servers-api';
+import { type ClusterVolume } from '#servers-api/operations';
 import { type KeyValueStore } from '#store';
 import { type ClusterConfig } from '../../../composition';
 import { type LocalServer } from '../machine/local-server';
+import { type ModuleStatus } from '../machine/module-status';
 import { storeKeyOf } from '../machine/store-lock';
 import { describeGaps } from './backup-catalog';
 
@@ -23,6 +25,12 @@ export interface BackupState {
   readonly attempt?: { readonly server: string; readonly startedAt: number; readonly error?: string };
   /** The names of failed and killed backups, whose files may exist. The next complete backup deletes them. */
   readonly unverified?: readonly string[];
+}
+
+/** The `details` of the section `backup` in a server's status. */
+export interface BackupDetails extends BackupState {
+  /** When the next backup is due. Null without a schedule. Version 0.3.0 omits it. */
+  readonly nextAt?: string | null;
 }
 
 type ScheduleKey = 'backupSchedule' | 'storeBackupSchedule';
@@ -87,15 +95,14 @@ export function describeUnsavedVolumes(
   volumes: readonly Pick<ClusterVolume, 'createdAt'>[],
   { last }: BackupState,
   now: number,
-): string[] {
+): Problem[] {
   const savedAt = last === undefined ? 0 : Date.parse(last.createdAt);
   const unsaved = volumes
     .map(({ createdAt = '' }) => Date.parse(createdAt))
     .filter((time) => time > savedAt && now - time > DAY_MS);
   if (unsaved.length === 0) return [];
-  return [
-    `local volumes are in no backup: ${unsaved.length} of ${volumes.length}; set backupLocation to schedule backups, or backupSchedule to off`,
-  ];
+  const params = { count: unsaved.length, total: volumes.length };
+  return [createProblem('volumes-not-backed-up', clusterRef('backups'), params)];
 }
 
 export function describeState(
@@ -103,28 +110,41 @@ export function describeState(
   schedule: Schedule | undefined,
   isRunning: boolean,
   now: number,
-): StatusSection {
+): ModuleStatus {
   const { last, attempt } = state;
-  const lines = [
-    last === undefined
-      ? 'last backup: none'
-      : `last backup: ${formatTime(Date.parse(last.createdAt))}, ${last.url} (by ${last.server})`,
-    ...(last === undefined ? [] : describeGaps(last)).map((gap) => `the last backup ${gap}`),
-    ...(last?.namespaceProblems ?? []).map((problem) => `the last backup is incomplete: ${problem}`),
-  ];
-  const problems = (last?.problems ?? []).map((problem) => `the last backup is incomplete: ${problem}`);
-  if (attempt !== undefined) {
-    const what = `the backup of ${formatTime(attempt.startedAt)} on ${attempt.server}`;
-    if (isRunning) lines.push(`${what} is running`);
-    else problems.push(`${what} failed: ${attempt.error ?? 'it was interrupted'}`);
+  const subject = clusterRef('backups');
+  const lines = last === undefined ? ['last backup: none'] : describeLastBackup(last);
+  const problems: Problem[] = [];
+  if (last !== undefined && last.problems.length > 0) {
+    const time = formatTime(Date.parse(last.createdAt));
+    problems.push(
+      createProblem('backup-incomplete', subject, { time }, { evidence: quote('error', ...last.problems) }),
+    );
   }
-  if (schedule === undefined)
+  if (attempt !== undefined) {
+    const params = { time: formatTime(attempt.startedAt), machine: attempt.server };
+    const evidence = quote('error', attempt.error ?? 'it was interrupted');
+    if (isRunning) lines.push(`the backup of ${params.time} on ${params.machine} is running`);
+    else problems.push(createProblem('backup-failed', subject, params, { evidence }));
+  }
+  if (schedule === undefined) {
     lines.push('next backup: not scheduled; run nestor server config set backupLocation=LOCATION');
-  else if (!isRunning) {
+    return { lines, problems, details: { ...state, nextAt: null } satisfies BackupDetails };
+  }
+  const next = dueAt(schedule, state);
+  if (!isRunning) {
     const expected = dueAt(schedule, { last });
-    if (now > expected + GRACE_MS) problems.push(`the backup that was due at ${formatTime(expected)} is overdue`);
-    const next = dueAt(schedule, state);
+    if (now > expected + GRACE_MS)
+      problems.push(createProblem('backup-overdue', subject, { time: formatTime(expected) }));
     lines.push(`next backup: ${next > now ? formatTime(next) : 'due now'}`);
   }
-  return { lines, problems, details: state };
+  return { lines, problems, details: { ...state, nextAt: formatTime(next) } satisfies BackupDetails };
+}
+
+function describeLastBackup(last: BackupSummary): string[] {
+  return [
+    `last backup: ${formatTime(Date.parse(last.createdAt))}, ${last.url} (by ${last.server}), ${backupState(last)}`,
+    ...describeGaps(last).map((gap) => `the last backup ${gap}`),
+    ...(last.namespaceProblems ?? []).map((problem) => `the last backup is incomplete: ${problem}`),
+  ];
 }

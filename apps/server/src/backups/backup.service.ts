@@ -3,11 +3,13 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { runSubcommand } from '#cluster';
+import { createProblem, machineRef, quote } from '#diagnosis';
 import { errorMessage, systemClock, UserError, waitAtMost } from '#machinery';
-import { type ClusterVolume, type StatusSection } from '#servers-api/operations';
+import { type ClusterVolume } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER, readLocalServer } from '../machine/local-server';
+import { type ModuleStatus } from '../machine/module-status';
 import { ServerList } from '../machine/server-list';
 import { ServerStore } from '../machine/server-store';
 import { lockHolder } from '../machine/store-lock';
@@ -38,20 +40,8 @@ export class BackupService implements OnApplicationBootstrap {
   async onApplicationBootstrap(): Promise<void> {
     for (const { address } of this.servers.current().slice(1)) this.holders.set(address, undefined);
     if (!existsSync(this.local.directory.store) && this.holders.size > 0) await this.expectVolumes();
-    this.lifetime.track(this.repeat(() => this.receive()));
-    this.lifetime.track(this.repeat(() => this.backUpIfDue()));
-  }
-
-  private async repeat(work: () => Promise<void>): Promise<void> {
-    const { signal } = this.lifetime;
-    const { logger } = this;
-    let reported = '';
-    while (!signal.aborted) {
-      const problem = await work().then(() => '', errorMessage);
-      if (problem !== '' && problem !== reported && !signal.aborted) logger.warn(`backups: ${problem}`);
-      reported = problem;
-      await this.lifetime.pause(CHECK_MS);
-    }
+    this.lifetime.repeat({ name: 'restored-volumes', pauseMs: CHECK_MS, run: () => this.receive() });
+    this.lifetime.repeat({ name: 'backup-schedule', pauseMs: CHECK_MS, run: () => this.backUpIfDue() });
   }
 
   private async backUpIfDue(): Promise<void> {
@@ -68,7 +58,7 @@ export class BackupService implements OnApplicationBootstrap {
     });
   }
 
-  private async receive(): Promise<void> {
+  private async receive(): Promise<'done' | undefined> {
     const { holders } = this;
     for (const holder of holders.keys()) {
       try {
@@ -80,6 +70,7 @@ export class BackupService implements OnApplicationBootstrap {
         holders.set(holder, error instanceof NoResponseError ? undefined : errorMessage(error));
       }
     }
+    return holders.size === 0 ? 'done' : undefined;
   }
 
   /**
@@ -107,7 +98,7 @@ export class BackupService implements OnApplicationBootstrap {
     return { tls: administratorTls(directory), name: self.name, nodes: directory.nodes, received, logger, signal };
   }
 
-  async status(): Promise<StatusSection> {
+  async status(): Promise<ModuleStatus> {
     const { directory } = this.local;
     const server = await readLocalServer(directory.root);
     const schedule = await scheduleOf(server);
@@ -120,9 +111,13 @@ export class BackupService implements OnApplicationBootstrap {
       (name) =>
         `restored volumes wait for the machine ${name}; join it with --node-name ${name}, or repeat an interrupted restore`,
     );
-    const failures = [...this.holders].flatMap(([holder, problem]) =>
-      problem === undefined ? [] : `cannot receive restored volumes from ${holder}: ${problem}`,
-    );
+    const failures = [...this.holders].flatMap(([holder, error]) => {
+      const evidence = quote('error', error);
+      const subject = machineRef(this.local.self.name);
+      return error === undefined
+        ? []
+        : createProblem('restored-volumes-not-received', subject, { holder }, { evidence });
+    });
     return { lines: [...lines, ...awaited], problems: [...problems, ...unsaved, ...failures], details };
   }
 

@@ -5,7 +5,7 @@ import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { type ServerAddress } from '#cluster';
 import { formatBytes, systemClock, UserError } from '#machinery';
-import { type BackupSummary } from '#servers-api';
+import { backupState, type BackupSummary } from '#servers-api';
 import { type BackupManifest } from '#snapshot';
 import { type Dialog, withInterruption } from '#terminal';
 import { readLocalServer } from '../machine/local-server';
@@ -36,7 +36,8 @@ export class ClusterBackups {
     const { say } = this.dialog;
     const server = await readLocalServer(this.dataDir);
     const summary = (await withInterruption((signal) => takeBackup(server, { say, signal })))!;
-    say(`Verified ${summary.url}: ${formatBytes(summary.bytes)}, volumes: ${summary.volumes}.`);
+    const verdict = backupState(summary) === 'verified' ? 'Verified' : 'Incomplete backup';
+    say(`${verdict} ${summary.url}: ${formatBytes(summary.bytes)}, volumes: ${summary.volumes}.`);
     for (const gap of describeGaps(summary)) this.note(`the backup ${gap}`);
     if (server.config.options.backupKeyFile === undefined)
       this.note(

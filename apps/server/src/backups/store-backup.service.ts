@@ -1,11 +1,12 @@
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
-import { errorMessage, systemClock } from '#machinery';
+import { systemClock } from '#machinery';
 import { runSubcommand } from '#cluster';
 import { type BackupSummary } from '#servers-api';
-import { type StatusSection } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
+import { describeFailure, type ModuleStatus } from '../machine/module-status';
+import { type RepeatedTask } from '../machine/repeated-task';
 import { listBackups } from './backup-catalog';
 import { type BackupState, dueAt, scheduleOf } from './backup-state';
 import { storeBackups } from './take-backup';
@@ -17,7 +18,8 @@ const START_MS = 60_000;
 /** Saves the store and the keys on this server's own disk, on the schedule `storeBackupSchedule`. */
 @Injectable()
 export class StoreBackupService implements OnApplicationBootstrap {
-  private failure: BackupState['attempt'];
+  private task: RepeatedTask | undefined;
+  private untilDueMs = CHECK_MS;
 
   constructor(
     private readonly local: LocalServer,
@@ -26,39 +28,41 @@ export class StoreBackupService implements OnApplicationBootstrap {
   ) {}
 
   onApplicationBootstrap(): void {
-    this.lifetime.track(this.run());
+    this.task = this.lifetime.repeat({
+      name: 'store-backup',
+      // A backup that was missed must wait until the store and the API have started.
+      firstPauseMs: START_MS,
+      pauseMs: () => Math.min(CHECK_MS, Math.max(this.untilDueMs, 1000)),
+      run: () => this.backUpIfDue(),
+      isReportedByOwner: true,
+    });
   }
 
-  async status(): Promise<StatusSection> {
-    const last = await this.last();
-    const { failure } = this;
-    const hasFailed = failure !== undefined && !(last !== undefined && Date.parse(last.createdAt) > failure.startedAt);
+  async status(): Promise<ModuleStatus> {
+    const last = await findLastStoreBackup(this.local, this.logger);
+    const { failure } = this.task ?? {};
+    const isMadeUp = failure !== undefined && last !== undefined && Date.parse(last.createdAt) > failure.startedAt;
     return {
       lines: last === undefined ? [] : [`last backup of the store: ${last.url}`],
-      problems: hasFailed ? [`the backup of the store failed: ${failure.error}`] : [],
+      problems: isMadeUp ? [] : describeFailure('store-backup-failed', this.local.self.name, failure?.message),
+      details: { last } satisfies BackupState,
     };
   }
 
-  private async run(): Promise<void> {
-    // A backup that was missed must wait until the store and the API have started.
-    await this.lifetime.pause(START_MS);
-    while (!this.lifetime.signal.aborted) {
-      const startedAt = systemClock.now();
-      try {
-        const schedule = await scheduleOf(this.local, 'storeBackupSchedule');
-        if (schedule === undefined) return;
-        const waitMs = dueAt(schedule, { last: await this.last() }) - startedAt;
-        if (waitMs <= 0) await runSubcommand(this.local.directory, ['server', 'backup', 'store'], {});
-        await this.lifetime.pause(Math.min(CHECK_MS, Math.max(waitMs, 1000)));
-      } catch (error) {
-        this.failure = { server: this.local.self.name, startedAt, error: errorMessage(error) };
-        this.logger.warn(`the backup of the store failed: ${errorMessage(error)}`);
-        await this.lifetime.pause(CHECK_MS);
-      }
-    }
+  private async backUpIfDue(): Promise<'done' | undefined> {
+    // After a failure, the next attempt waits for the longest pause.
+    this.untilDueMs = CHECK_MS;
+    const schedule = await scheduleOf(this.local, 'storeBackupSchedule');
+    if (schedule === undefined) return 'done';
+    const last = await findLastStoreBackup(this.local, this.logger);
+    const waitMs = dueAt(schedule, { last }) - systemClock.now();
+    if (waitMs <= 0) await runSubcommand(this.local.directory, ['server', 'backup', 'store'], {});
+    this.untilDueMs = waitMs;
+    return undefined;
   }
+}
 
-  private async last(): Promise<BackupSummary | undefined> {
-    return (await listBackups(storeBackups(this.local), (message) => this.logger.debug(message))).at(-1);
-  }
+/** The newest backup of the store on this server's disk. */
+export async function findLastStoreBackup(local: LocalServer, logger: Logger): Promise<BackupSummary | undefined> {
+  return (await listBackups(storeBackups(local), (message) => logger.debug(message))).at(-1);
 }

@@ -1,9 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { gatewayTls, readKnownServers, type ServerAddress, storeUrl, withSelfFirst } from '#cluster';
 import { writeFileAtomically } from '#host';
-import { delay, jsonEquals, scaleTimeout, systemClock } from '#machinery';
-import { connectOperator, type StoreOperator } from '#store';
+import { jsonEquals, scaleTimeout, systemClock } from '#machinery';
+import { connectOperator, StoreError, type StoreOperator } from '#store';
 import { type Logger } from '#telemetry';
+import { Lifetime } from './lifetime';
 import { LocalServer, LOGGER, serverOf } from './local-server';
 
 const POLL_MS = scaleTimeout(1_000);
@@ -23,6 +24,7 @@ export class ServerList {
 
   constructor(
     private readonly local: LocalServer,
+    private readonly lifetime: Lifetime,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {
     this.servers = readKnownServers(local.directory, local.self);
@@ -38,19 +40,23 @@ export class ServerList {
     this.listeners.add(listener);
   }
 
-  /** Resolves when `signal` aborts. */
-  async follow(signal: AbortSignal): Promise<void> {
-    signal.addEventListener('abort', () => this.disconnect(), { once: true });
-    while (!signal.aborted) {
-      await this.update().catch((error: unknown) => {
-        // The status reports a member that is down. The next connection has the current certificates.
-        this.logger.debug({ err: error }, 'cannot list the members of the store');
+  /** Follows the store until the supervisor stops. */
+  follow(): void {
+    const run = (): Promise<void> =>
+      this.update().catch((error: unknown) => {
+        // The next connection has the current certificates.
         this.disconnect();
+        // The status reports a member that is down.
+        if (!(error instanceof StoreError)) throw error;
+        this.logger.debug({ err: error }, 'cannot list the members of the store');
       });
-      // Rejects only if the signal aborts, which ends the loop.
-      await delay(systemClock, this.isAlone ? ALONE_POLL_MS : POLL_MS, signal).catch(() => undefined);
-    }
-    this.disconnect();
+    this.lifetime.signal.addEventListener('abort', () => this.disconnect(), { once: true });
+    const task = this.lifetime.repeat({
+      name: 'server-list',
+      pauseMs: () => (this.isAlone ? ALONE_POLL_MS : POLL_MS),
+      run,
+    });
+    void task.ended.then(() => this.disconnect());
   }
 
   private async update(): Promise<void> {

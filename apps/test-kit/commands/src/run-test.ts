@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { resources } from '#api';
 import { createKubeconfigClient, loadKubeconfig } from '#client';
-import { type Cause, diagnose } from '#diagnosis';
+import { diagnose, type Problem } from '#diagnosis';
 import { gather } from '#diagnosis/gather';
 import { UserError } from '#machinery';
 import { ClientProcess } from '../../src/client-process';
@@ -13,7 +13,7 @@ export interface TestRun extends TestClusterOptions {
   /** The command line that gives one package of `go test` a cluster of its own. Absent: all packages share a cluster. */
   readonly packageRunner?: readonly string[];
   /** Gets what is wrong in the cluster of a command that has failed, and whether that cluster has had pods. */
-  readonly onFailure: (causes: readonly Cause[], hadPods: boolean) => void;
+  readonly onFailure: (causes: readonly Problem[], hadPods: boolean) => void;
 }
 
 const FORWARDED_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;

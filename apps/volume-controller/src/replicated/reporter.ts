@@ -3,7 +3,8 @@ import { resources } from '#api';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
 import { findCondition, parseKey, withCondition, withoutCondition } from '#machinery';
 import { metricsIn } from '#telemetry';
-import { copyAgeMs, findVolumeProblems, replicated, type ReplicatedVolume } from '#volumes/replicated';
+import { findVolumeProblems, summarizeAdvice, summarizeWithEvidence } from '#diagnosis';
+import { copyAgeMs, replicated, type ReplicatedVolume } from '#volumes/replicated';
 import { VolumeCache } from './volume-cache';
 
 /** Shows the state of replicated volumes in metrics, and in a condition of their claims. */
@@ -33,8 +34,9 @@ export class VolumeReporter {
     const { client, clock } = this.dependencies;
     const type = replicated.claimCondition;
     const claim = this.cache.claimOf(volume);
-    const [problem] = findVolumeProblems(volume, this.cache.isReady, clock.now());
-    const message = problem && problem.summary + replicated.nextStepMark + problem.nextStep;
+    const pools = this.cache.listPools().map(({ metadata }) => metadata.name);
+    const [problem] = findVolumeProblems(volume, { isReady: this.cache.isReady, now: clock.now(), pools });
+    const message = problem && summarizeWithEvidence(problem) + replicated.nextStepMark + summarizeAdvice(problem);
     if (claim === undefined || findCondition(claim.status, type)?.message === message) return;
     const conditions = problem
       ? withCondition(claim.status, { type, status: 'True', reason: problem.reason, message }, clock.now())

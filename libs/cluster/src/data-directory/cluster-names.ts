@@ -45,10 +45,15 @@ export function pathDigest({ root }: DataDirectory): string {
 
 /** A command for this cluster, for messages: `nestor up --name dev`. */
 export function commandFor(directory: DataDirectory, command: string): string {
+  return ['nestor', command, ...selectionFlags(directory)].join(' ');
+}
+
+/** The flags with which a command selects this cluster. */
+export function selectionFlags(directory: DataDirectory): string[] {
   const name = nameOf(directory);
-  if (name === undefined) return `nestor ${command} --data-dir ${directory.root}`;
+  if (name === undefined) return ['--data-dir', directory.root];
   const isImplied = name === defaultName && process.env['NESTOR_CLUSTER_NAME'] === undefined;
-  return isImplied ? `nestor ${command}` : `nestor ${command} --name ${name}`;
+  return isImplied ? [] : ['--name', name];
 }
 
 /** The directories of the default cluster and of all named ones. They need not have a cluster. */

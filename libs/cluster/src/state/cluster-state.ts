@@ -1,7 +1,13 @@
 import { readPrivateFile, writeFileAtomically } from '#host';
 import { type Clock } from '#machinery';
 import { keepPki, type KeptPki, kubeconfig, type SignedRequest } from '#pki';
-import { type DiskStoreOptions, type KeyValueStore, type LocalStore, openStore } from '#store';
+import {
+  type ConnectStoreOptions,
+  type DiskStoreOptions,
+  type KeyValueStore,
+  type LocalStore,
+  openStore,
+} from '#store';
 import { type Logger } from '#telemetry';
 import { type ClusterIdentity, ensureIdentity } from '../data-directory/cluster-identity';
 import { contextNameOf } from '../data-directory/cluster-names';
@@ -10,6 +16,8 @@ import { type NetworkOptions } from '../network/network-plan';
 
 export interface OpenedStore {
   readonly store: KeyValueStore;
+  /** Set if the members run in other processes. It returns the current certificate. */
+  readonly members?: () => Pick<ConnectStoreOptions, 'endpoints' | 'tls'>;
   close(): Promise<void>;
 }
 

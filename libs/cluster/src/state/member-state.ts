@@ -73,6 +73,7 @@ async function openStoreMembers(
       keyFile: join(directory.pki, 'store-member.key'),
     },
     environment: {
+      STORE_ENDS_QUOTA_ALARM: 'true',
       ...environment,
       CLIENT_ALLOWED_NAMES: certificates['store-client'].commonName,
       PEER_ALLOWED_NAMES: certificates['store-member'].commonName,
@@ -89,15 +90,13 @@ async function openStoreMembers(
   };
   try {
     members.start();
-    store = await connectStore({
+    const describeMembers: OpenedStore['members'] = () => ({
       endpoints: members.endpoints,
       tls: { caPem: pki.ca.certificatePem, ...pki.certificates['store-client'] },
-      clock,
-      random: Math.random,
-      logger,
     });
+    store = await connectStore({ ...describeMembers(), clock, random: Math.random, logger });
     await waitUntilServing(store, clock, directory);
-    return { store, close };
+    return { store, members: describeMembers, close };
   } catch (error) {
     await close();
     throw error;

@@ -1,4 +1,4 @@
-import { type Cause, type CauseId, refOf } from '#diagnosis';
+import { type Problem, type ProblemId, refOf } from '#diagnosis';
 import { type KubernetesObject } from '#machinery';
 import { judge, type TargetCluster, withProvenSeverity } from './assumptions';
 import { type Manifest } from './manifests';
@@ -11,7 +11,7 @@ const object = (apiVersion: string, kind: string, name: string, rest = {}, names
   ...rest,
 });
 
-function cause(id: CauseId, params: Cause['params'] = {}, rest: Partial<Cause> = {}): Cause {
+function cause(id: ProblemId, params: Problem['params'] = {}, rest: Partial<Problem> = {}): Problem {
   const web = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: 'shop', name: 'web' };
   return {
     id,
@@ -20,6 +20,7 @@ function cause(id: CauseId, params: Cause['params'] = {}, rest: Partial<Cause> =
     object: web,
     summary: '',
     nextStep: '',
+    steps: [],
     evidence: [],
     affected: [],
     ...rest,
@@ -29,7 +30,7 @@ function cause(id: CauseId, params: Cause['params'] = {}, rest: Partial<Cause> =
 type Objects = Partial<Record<'accepted' | 'rejected' | 'unchecked', KubernetesObject[]>>;
 
 function verdict(
-  judged: Cause,
+  judged: Problem,
   { accepted = [], rejected = [], unchecked = [] }: Objects = {},
   target: TargetCluster = {},
 ) {
@@ -63,7 +64,7 @@ it('ignores the consequences of a rejected manifest', () => {
   expect([verdict(noPods), verdict(noPods, { rejected: [labelled] })]).toEqual(['finding', 'noise']);
 });
 
-it.each<[CauseId, string, TargetCluster, string]>([
+it.each<[ProblemId, string, TargetCluster, string]>([
   ['storage-class-missing', 'gp3', {}, 'assumption'],
   ['storage-class-missing', 'replicated', {}, 'assumption'],
   ['storage-class-missing', 'fast', {}, 'finding'],

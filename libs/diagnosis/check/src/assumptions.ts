@@ -1,5 +1,5 @@
 import { type Role } from '#api';
-import { type Cause, type CauseId, formatRef } from '#diagnosis';
+import { formatRef, type Problem, type ProblemId } from '#diagnosis';
 import { encodeJson, isObject, type KubernetesObject } from '#machinery';
 import { type Applied } from './simulation';
 
@@ -21,7 +21,7 @@ const wellKnownIngress =
   /^(nginx|traefik|haproxy|contour|kong|istio|cilium|alb|gce|gce-internal|azure-application-gateway|public|nestor)$/;
 
 /** The simulated cluster has one node, no registry and no other controllers. */
-const noise: ReadonlySet<CauseId> = new Set([
+const noise: ReadonlySet<ProblemId> = new Set([
   'cluster-full',
   'too-many-pods',
   'host-port-taken',
@@ -43,7 +43,7 @@ const noise: ReadonlySet<CauseId> = new Set([
 ]);
 
 /** These are usually provided by the cluster. They count as mistakes only if a known name comes close. */
-const provided: ReadonlySet<CauseId> = new Set([
+const provided: ReadonlySet<ProblemId> = new Set([
   'node-selector-unmatched',
   'node-missing',
   'resource-not-offered',
@@ -59,7 +59,7 @@ const provided: ReadonlySet<CauseId> = new Set([
 ]);
 
 /** The kind of the object that a cause finds missing. */
-const missingKinds: Partial<Record<CauseId, string>> = {
+const missingKinds: Partial<Record<ProblemId, string>> = {
   'configmap-missing': 'ConfigMap',
   'secret-missing': 'Secret',
   'tls-secret-missing': 'Secret',
@@ -72,9 +72,9 @@ const missingKinds: Partial<Record<CauseId, string>> = {
 };
 
 /** What the API server, the scheduler or a kubelet would refuse, whatever the images contain. */
-const certain: ReadonlySet<CauseId> = new Set([
+const certain: ReadonlySet<ProblemId> = new Set([
   ...provided,
-  ...(Object.keys(missingKinds) as CauseId[]).filter((id) => id !== 'host-unknown'),
+  ...(Object.keys(missingKinds) as ProblemId[]).filter((id) => id !== 'host-unknown'),
   'helm-creates-later',
   'helm-deletes-hook',
   'helm-skips-hook',
@@ -117,13 +117,13 @@ const passiveKinds =
 export const secretKinds = /(Secret|Certificate)$/;
 
 /** No image has run, so a cause that depends on what a program does is only a warning. */
-export function withProvenSeverity<T extends Cause>(cause: T): T {
+export function withProvenSeverity<T extends Problem>(cause: T): T {
   const isFromSettings = cause.id === 'service-port-missing' && cause.field?.includes('containers');
   return certain.has(cause.id) && !isFromSettings ? cause : { ...cause, severity: 'warning' };
 }
 
 /** Tells the mistakes in manifests from what is only missing in the simulation. */
-export function judge(applied: Applied, target: TargetCluster): (cause: Cause) => Verdict {
+export function judge(applied: Applied, target: TargetCluster): (cause: Problem) => Verdict {
   const objects = applied.accepted.map(({ manifest }) => manifest.object);
   const stored = new Set(applied.accepted.map(({ manifest }) => manifest));
   const rejected = applied.rejections
@@ -133,7 +133,7 @@ export function judge(applied: Applied, target: TargetCluster): (cause: Cause) =
   const general = customResources.filter(({ kind = '' }) => !secretKinds.test(kind));
   const creators = encodeJson([general, objects.filter(({ kind }) => kind === 'Job').flatMap(argumentsOf)]);
   const secretCreators = creators + encodeJson(customResources.map(secretNameOf));
-  const createdAtRunTime: Partial<Record<CauseId, readonly string[]>> = {
+  const createdAtRunTime: Partial<Record<ProblemId, readonly string[]>> = {
     'selector-matches-nothing': ['pods', 'deployments', 'statefulsets'],
     'secret-missing': ['secrets'],
   };

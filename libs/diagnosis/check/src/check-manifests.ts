@@ -1,4 +1,4 @@
-import { type Cause, diagnose, finding, type ObjectRef, refKey, refOf, type Snapshot, toCause } from '#diagnosis';
+import { diagnose, finding, type ObjectRef, type Problem, refKey, refOf, type Snapshot, toCause } from '#diagnosis';
 import { gather } from '#diagnosis/gather';
 import { isObject, type KubernetesObject } from '#machinery';
 import { judge, type TargetCluster, withProvenSeverity } from './assumptions';
@@ -16,7 +16,7 @@ export interface CheckSettings extends TargetCluster {
 /** Starts a cluster whose node has this capacity. */
 export type StartCluster = (node: { readonly cpu: string; readonly memory: string }) => Promise<SimulatedCluster>;
 
-export type LocatedCause = Cause & Location;
+export type LocatedCause = Problem & Location;
 
 export interface CheckResult {
   readonly causes: readonly LocatedCause[];
@@ -94,7 +94,7 @@ function rejection(ref: ObjectRef, message: string, location: Location): Located
 }
 
 /** A cause in an object that a controller made, such as the claim of a StatefulSet, is shown at the manifest that it affects. */
-function locate(cause: Cause, sources: ReadonlyMap<string, Manifest>): LocatedCause | undefined {
+function locate(cause: Problem, sources: ReadonlyMap<string, Manifest>): LocatedCause | undefined {
   const own = sources.get(refKey(cause.object));
   if (own !== undefined) return { ...cause, ...own.locate(cause.field) };
   const affected = cause.affected.map((ref) => sources.get(refKey(ref))).find(Boolean);

@@ -1,4 +1,4 @@
-import { type CauseId, type ObjectRef } from '#diagnosis';
+import { type ObjectRef, type ProblemId } from '#diagnosis';
 import { type LocatedCause } from './check-manifests';
 import { parseManifests } from './manifests';
 import { readSuppressions, suppress } from './suppressions';
@@ -9,9 +9,9 @@ const ref = (kind: string, name: string, namespace = 'shop'): ObjectRef => ({
   namespace,
   name,
 });
-const cause = (id: CauseId, object: ObjectRef, affected: ObjectRef[] = []): LocatedCause => ({
+const cause = (id: ProblemId, object: ObjectRef, affected: ObjectRef[] = []): LocatedCause => ({
   ...{ id, object, affected, file: 'a.yaml', line: 1 },
-  ...{ severity: 'critical', summary: '', nextStep: '', params: {}, evidence: [] },
+  ...{ severity: 'critical', summary: '', nextStep: '', steps: [], params: {}, evidence: [] },
 });
 
 function run(causes: LocatedCause[], flags: string[], yaml = '') {

@@ -1,5 +1,5 @@
 import { type Deployment } from '#api';
-import { type Cause, english, formatRef, likelyName } from '#diagnosis';
+import { english, formatRef, likelyName, type Problem } from '#diagnosis';
 import { isObject, terminalText, UserError } from '#machinery';
 import { type CheckResult, type LocatedCause } from './check-manifests';
 import { type Manifest } from './manifests';
@@ -56,7 +56,7 @@ export function suppress(
   return { report: { ...result, causes, suppressed }, unused };
 }
 
-function covers({ id, object, namespace }: Suppression, cause: Cause): boolean {
+function covers({ id, object, namespace }: Suppression, cause: Problem): boolean {
   // The claims of a StatefulSet have no manifest of their own.
   const subjects = [cause.object, ...(cause.object.kind === 'PersistentVolumeClaim' ? cause.affected : [])];
   const isMeant = subjects.some(

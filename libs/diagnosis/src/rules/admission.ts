@@ -1,6 +1,6 @@
 import { findCondition } from '#machinery';
 import { type ClusterView, timeOfEvent } from '../cluster-view';
-import { type Finding, finding, type Problem, problem, quote } from '../finding';
+import { finding, type Finding, problem, quote, type RuleResult } from '../finding';
 import { type AnyObject, type Of } from '../snapshot';
 import { isJobFinished, type Workload } from '../workloads';
 import { referenceInMessage } from './references';
@@ -34,7 +34,7 @@ function lacksPods(controller: AnyObject, count: number): boolean {
   }
 }
 
-function explainRejection(message: string, { namespace, specField }: Workload): Problem {
+function explainRejection(message: string, { namespace, specField }: Workload): RuleResult {
   const resources = { field: [...specField, 'containers', 0, 'resources'] };
   const [, quota, requested = ''] = /exceeded quota: ([^,]+), requested: (\S+?),? used/.exec(message) ?? [];
   if (quota !== undefined) return problem('quota-exceeded', { quota, requested }, resources);

@@ -1,7 +1,7 @@
 import { findCondition } from '#machinery';
-import { formatRef, refKey, refOf } from '../cause';
+import { formatRef, refKey, refOf } from '../problem';
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
-import { type Context, type Finding, fromCondition, type Problem, problem } from '../finding';
+import { type Context, type Finding, fromCondition, problem, type RuleResult } from '../finding';
 import { likelyName } from '../near-names';
 import { type Of } from '../snapshot';
 import { byAge, type Workload } from '../workloads';
@@ -31,7 +31,7 @@ export function* autoscalerFindings({ view, workloads }: Context): Iterable<Find
   }
 }
 
-function targetProblem(view: ClusterView, autoscaler: Autoscaler): Problem | undefined {
+function targetProblem(view: ClusterView, autoscaler: Autoscaler): RuleResult | undefined {
   const { kind = '', name = '' } = autoscaler.spec?.scaleTargetRef ?? {};
   const namespace = namespaceOf(autoscaler);
   const able = findCondition(autoscaler.status, 'AbleToScale');
@@ -50,7 +50,7 @@ function targetProblem(view: ClusterView, autoscaler: Autoscaler): Problem | und
   return able?.reason === 'FailedGetScale' ? problem('autoscaler-target-missing', { kind, name }, details) : undefined;
 }
 
-function requestProblem({ spec: autoscaler }: Autoscaler, workload: Workload): Problem | undefined {
+function requestProblem({ spec: autoscaler }: Autoscaler, workload: Workload): RuleResult | undefined {
   // A pod has the defaults of a LimitRange, which its template lacks.
   const spec = workload.pods.toSorted(byAge).at(-1)?.spec;
   for (const [index, { resource, containerResource }] of (autoscaler?.metrics ?? []).entries()) {
@@ -71,7 +71,7 @@ function metricsProblem(
   view: ClusterView,
   { status }: Autoscaler,
   workload: Workload | undefined,
-): Problem | undefined {
+): RuleResult | undefined {
   const active = findCondition(status, 'ScalingActive');
   if (active?.status !== 'False' || !active.reason?.startsWith('FailedGet')) return undefined;
   if (!view.isOlderThan(active.lastTransitionTime, metricsSeconds)) return undefined;

@@ -1,7 +1,7 @@
 import { isValid, parse } from 'ipaddr.js';
 import { isPodActive, isPodReady } from '#pods';
 import { type Address } from '../addresses';
-import { formatRef, refOf } from '../cause';
+import { formatRef, refOf } from '../problem';
 import { type ClusterView, formatLabels, nameOf, namespaceOf } from '../cluster-view';
 import { type Context, type Finding, finding, quote } from '../finding';
 import { type ConnectionAttempt } from '../inspections';

@@ -1,6 +1,6 @@
 import { type ContainerStatus } from '#api';
 import { type DeepReadonly } from '#machinery';
-import { type Field } from '../cause';
+import { type Field } from '../problem';
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
 import { type Of } from '../snapshot';
 import { type Container, containersOf, type Workload } from '../workloads';

@@ -1,5 +1,5 @@
 import { type ClusterView } from '../cluster-view';
-import { type Context, type Problem, problem, quote } from '../finding';
+import { type Context, problem, quote, type RuleResult } from '../finding';
 import { wordsOf } from '../settings';
 import { type ContainerInPod, logCommand } from './container-in-pod';
 import { behindProbeFailure, startProblem, type Termination, terminationProblem } from './crashes';
@@ -23,7 +23,7 @@ const recoverySeconds = 600;
 const recycleSeconds = 60;
 
 /** What is wrong with one container of a pod. Fields are relative to the pod spec. */
-export function containerProblem(context: Context, subject: ContainerInPod): Problem | undefined {
+export function containerProblem(context: Context, subject: ContainerInPod): RuleResult | undefined {
   const { state = {} } = subject.status;
   if (state.running !== undefined) return runningProblem(context, subject, state.running.startedAt);
   if (state.terminated === undefined) return waitingProblem(context, subject);
@@ -33,7 +33,7 @@ export function containerProblem(context: Context, subject: ContainerInPod): Pro
   return terminationProblem(context, subject, state.terminated);
 }
 
-function waitingProblem(context: Context, subject: ContainerInPod): Problem | undefined {
+function waitingProblem(context: Context, subject: ContainerInPod): RuleResult | undefined {
   const { state, lastState } = subject.status;
   const { reason = '', message = '' } = state?.waiting ?? {};
   const image = imageProblem(context.view, subject);
@@ -56,7 +56,11 @@ function hasRecovered(view: ClusterView, startedAt: string | undefined, last: Te
   return view.isOlderThan(startedAt, Math.min(2 * secondsRun(last) + 5, recoverySeconds));
 }
 
-function runningProblem(context: Context, subject: ContainerInPod, startedAt: string | undefined): Problem | undefined {
+function runningProblem(
+  context: Context,
+  subject: ContainerInPod,
+  startedAt: string | undefined,
+): RuleResult | undefined {
   const { view } = context;
   const { status, pod, container, isInit } = subject;
   const last = status.lastState?.terminated;
@@ -74,7 +78,7 @@ function runningProblem(context: Context, subject: ContainerInPod, startedAt: st
   return { ...found, evidence: [...(found.evidence ?? []), ...logEvidence(lines)] };
 }
 
-function probeProblem(context: Context, subject: ContainerInPod, lines: readonly string[]): Problem | undefined {
+function probeProblem(context: Context, subject: ContainerInPod, lines: readonly string[]): RuleResult | undefined {
   const { view } = context;
   const startedAt = subject.status.state?.running?.startedAt;
   const failure = killingProbeProblem(view, subject, startedAt) ?? readinessProblem(view, subject);
@@ -89,7 +93,11 @@ function initBudgetSeconds({ container }: ContainerInPod, lines: readonly string
   return /\b(until|while)\b.*\bsleep\b/s.test(command) ? initLoopSeconds : initSeconds;
 }
 
-function missingJobProblem(view: ClusterView, subject: ContainerInPod, lines: readonly string[]): Problem | undefined {
+function missingJobProblem(
+  view: ClusterView,
+  subject: ContainerInPod,
+  lines: readonly string[],
+): RuleResult | undefined {
   const { workload, container, field } = subject;
   const [, name] = /\bjobs?(?:\.batch)?[ /]"?([a-z0-9-]+)/.exec(lines.at(-1) ?? '') ?? [];
   // Any word may follow "job" in a sentence.
@@ -98,7 +106,7 @@ function missingJobProblem(view: ClusterView, subject: ContainerInPod, lines: re
   return problem('awaited-job-missing', { container: container.name, name }, { field });
 }
 
-function initProblem(context: Context, subject: ContainerInPod, lines: readonly string[]): Problem | undefined {
+function initProblem(context: Context, subject: ContainerInPod, lines: readonly string[]): RuleResult | undefined {
   const { view } = context;
   const { container, status, field } = subject;
   const since = status.state?.running?.startedAt;

@@ -1,8 +1,8 @@
 import { type ContainerStateTerminated } from '#api';
 import { type DeepReadonly } from '#machinery';
-import { type CauseId } from '../cause';
+import { type ProblemId } from '../problem';
 import { type ClusterView } from '../cluster-view';
-import { type Context, type Problem, problem, quote } from '../finding';
+import { type Context, problem, quote, type RuleResult } from '../finding';
 import { networkFailureIn } from '../network-failures';
 import { wordsOf } from '../settings';
 import { type ContainerInPod, containerEvents, logCommand } from './container-in-pod';
@@ -25,7 +25,7 @@ export type Termination = DeepReadonly<ContainerStateTerminated>;
 /** The exit codes after SIGKILL and SIGTERM, and of a program that handles SIGTERM. */
 const exitCodesAfterKill = [137, 143, 0];
 /** These say more than that a shell cannot find or run a command. */
-const explainsCommand: ReadonlySet<CauseId> = new Set([
+const explainsCommand: ReadonlySet<ProblemId> = new Set([
   'file-not-in-volume',
   'sub-path-missing',
   'module-missing',
@@ -33,7 +33,7 @@ const explainsCommand: ReadonlySet<CauseId> = new Set([
   'image-wrong-platform',
 ]);
 /** A probe may fail in these ways although nothing is wrong with it. */
-const generalProbeFailures: ReadonlySet<CauseId> = new Set([
+const generalProbeFailures: ReadonlySet<ProblemId> = new Set([
   'readiness-probe-fails',
   'liveness-probe-fails',
   'startup-probe-fails',
@@ -45,8 +45,8 @@ export function behindProbeFailure(
   context: Context,
   subject: ContainerInPod,
   lines: readonly string[],
-  failure: Problem,
-): Problem {
+  failure: RuleResult,
+): RuleResult {
   if (!generalProbeFailures.has(failure.id)) return failure;
   // A health endpoint often says what it lacks.
   const responses = (failure.evidence ?? []).flatMap(
@@ -63,7 +63,7 @@ export function behindProbeFailure(
 }
 
 /** Why the runtime could not create or start the process. */
-export function startProblem(view: ClusterView, subject: ContainerInPod, message: string): Problem {
+export function startProblem(view: ClusterView, subject: ContainerInPod, message: string): RuleResult {
   const { container, field } = subject;
   const params = { container: container.name };
   const details = { field: [...field, 'command'], evidence: quote('status', message) };
@@ -83,7 +83,7 @@ export function startProblem(view: ClusterView, subject: ContainerInPod, message
   return problem('container-cannot-start', params, { ...details, field });
 }
 
-function memoryProblem({ container, field }: Pick<ContainerInPod, 'container' | 'field'>): Problem {
+function memoryProblem({ container, field }: Pick<ContainerInPod, 'container' | 'field'>): RuleResult {
   const limit = container.resources?.limits?.['memory'];
   if (limit === undefined)
     return problem('node-out-of-memory', { container: container.name }, { field: [...field, 'resources'] });
@@ -95,7 +95,7 @@ function memoryProblem({ container, field }: Pick<ContainerInPod, 'container' | 
 }
 
 /** What the exit code alone says. Shells exit with 127 and 126 if they cannot run a command. */
-function exitProblem(subject: ContainerInPod, exitCode: number): Problem {
+function exitProblem(subject: ContainerInPod, exitCode: number): RuleResult {
   const {
     container: { name: container },
     field,
@@ -111,7 +111,7 @@ function exitProblem(subject: ContainerInPod, exitCode: number): Problem {
   );
 }
 
-function killedProblem(view: ClusterView, subject: ContainerInPod, ended: Termination): Problem | undefined {
+function killedProblem(view: ClusterView, subject: ContainerInPod, ended: Termination): RuleResult | undefined {
   const [hook] = containerEvents(view, subject, 'FailedPostStartHook');
   // The kubelet limits the events of a pod, so after a few restarts only those of earlier runs exist.
   const since = exitCodesAfterKill.includes(ended.exitCode) ? undefined : ended.startedAt;
@@ -121,7 +121,7 @@ function killedProblem(view: ClusterView, subject: ContainerInPod, ended: Termin
 }
 
 /** Why a container has ended. */
-export function terminationProblem(context: Context, subject: ContainerInPod, ended: Termination): Problem {
+export function terminationProblem(context: Context, subject: ContainerInPod, ended: Termination): RuleResult {
   const { reason = 'Error', exitCode, message, finishedAt: since } = ended;
   if (reason === 'StartError' || reason === 'ContainerCannotRun')
     return { ...startProblem(context.view, subject, message ?? reason), since };
@@ -160,7 +160,7 @@ function exitCause(context: Context, subject: ContainerInPod, lines: readonly st
 }
 
 /** `[sh, -c, echo, hello]` runs only `echo`. */
-function splitScriptProblem({ container, field }: ContainerInPod): Problem | undefined {
+function splitScriptProblem({ container, field }: ContainerInPod): RuleResult | undefined {
   const [shell = '', flag = '', script = '', ...ignored] = wordsOf(container);
   if (!/\b(ba|da|a)?sh$/.test(shell) || !/^-\w*c$/.test(flag) || /^-|\$[\d@*{]/.test(script)) return undefined;
   if (ignored.length === 0 || (ignored.length === 1 && /\s/.test(script))) return undefined;

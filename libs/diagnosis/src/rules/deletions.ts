@@ -1,5 +1,5 @@
 import { controllerOf, labelSelectorMatcher } from '#machinery';
-import { refOf } from '../cause';
+import { refOf } from '../problem';
 import { type ClusterView, isOnLostNode, namespaceOf } from '../cluster-view';
 import { type Context, type Finding, finding, quote } from '../finding';
 import { type AnyObject, type Of } from '../snapshot';

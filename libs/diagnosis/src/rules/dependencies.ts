@@ -1,9 +1,9 @@
 import { IPv4 } from 'ipaddr.js';
 import { isPodReady } from '#pods';
 import { type Address, configuredAddresses, mentionedAddresses, serviceAt, serviceNamed } from '../addresses';
-import { refOf } from '../cause';
+import { refOf } from '../problem';
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
-import { type Context, type Finding, finding, type Problem, problem, quote } from '../finding';
+import { type Context, finding, type Finding, problem, quote, type RuleResult } from '../finding';
 import { likelyName, nearName } from '../near-names';
 import { type NetworkFailure, networkFailureIn } from '../network-failures';
 import { closedPortFinding, endpointOf } from '../observations';
@@ -25,13 +25,13 @@ import { dnsBlockedFinding, hasDnsOnNodes } from './network-policies';
 import { hasReadyEndpoints, staysEmpty } from './services';
 
 /** A problem of a client. If it has an `object`, the mistake is there and not in the client. */
-type ClientProblem = Problem & Partial<Finding>;
+type ClientProblem = RuleResult & Partial<Finding>;
 
 export function usesNodeDns({ dnsPolicy = 'ClusterFirst', hostNetwork }: Spec): boolean {
   return dnsPolicy === 'Default' || (dnsPolicy === 'ClusterFirst' && hostNetwork === true);
 }
 
-export function portMissing(service: Of<'Service'>, port: string | number): Problem {
+export function portMissing(service: Of<'Service'>, port: string | number): RuleResult {
   return problem('service-port-missing', { name: nameOf(service), port, ports: formatServicePorts(service) });
 }
 
@@ -110,7 +110,7 @@ function formatAddress({ host, port }: Address): string {
   return port === undefined ? host : `${host}:${port}`;
 }
 
-function localhostProblem({ view }: Context, subject: ContainerInPod, address: Address): Problem | undefined {
+function localhostProblem({ view }: Context, subject: ContainerInPod, address: Address): RuleResult | undefined {
   const { workload, container, status } = subject;
   const { spec, namespace } = workload;
   const isOwnPort = declaredPorts(spec).some(({ containerPort }) => containerPort === address.port);
@@ -124,7 +124,7 @@ function localhostProblem({ view }: Context, subject: ContainerInPod, address: A
 }
 
 /** `db-0.db` resolves only if `db` is headless, and is the subdomain of the pod. */
-function podNameProblem(view: ClusterView, home: string, host: string): Problem | undefined {
+function podNameProblem(view: ClusterView, home: string, host: string): RuleResult | undefined {
   const [, name = '', subdomain = '', namespace = home] = /^([^.]+-\d+)\.([^.]+)(?:\.([^.]+))?/.exec(host) ?? [];
   const pod = view.find('Pod', namespace, name);
   if (pod === undefined || !view.knows('Service', namespace)) return undefined;
@@ -154,7 +154,7 @@ function unpublishedPeersFinding(
 }
 
 /** A name that does not resolve, and has not the form of a Service's name. It may be one with a wrong namespace or domain. */
-function unresolvedProblem(view: ClusterView, container: string, host: string): Problem {
+function unresolvedProblem(view: ClusterView, container: string, host: string): RuleResult {
   const [first = '', ...rest] = host.split('.');
   const isMeantForCluster = rest.length === 1 || rest.some((label) => /^(svc|cluster|local)$/.test(label));
   const [meant] = isMeantForCluster ? view.named('Service', first) : [];
@@ -167,7 +167,7 @@ function addressProblem(
   context: Context,
   subject: ContainerInPod,
   { host: ownHost, port }: Address,
-  symptom: Problem,
+  symptom: RuleResult,
 ): ClientProblem | undefined {
   const { view } = context;
   const { workload, container } = subject;
@@ -203,7 +203,7 @@ function isVacantPodAddress(view: ClusterView, host: string): boolean {
 }
 
 /** What remains to be said about a failure that the cluster does not explain. */
-function unexplained(view: ClusterView, container: string, failure: NetworkFailure, symptom: Problem): Problem {
+function unexplained(view: ClusterView, container: string, failure: NetworkFailure, symptom: RuleResult): RuleResult {
   const { address, isLookup } = failure;
   if (address === undefined || isLocalhost(address.host)) return symptom;
   if (isLookup) return unresolvedProblem(view, container, address.host);
@@ -214,8 +214,12 @@ function unexplained(view: ClusterView, container: string, failure: NetworkFailu
 }
 
 /** Of several configured addresses: a definite mistake, or else the Service that is most likely the cause. */
-function likeliest(view: ClusterView, problems: readonly ClientProblem[], symptom: Problem): ClientProblem | undefined {
-  const isDown = ({ symptomOf }: Problem): boolean => {
+function likeliest(
+  view: ClusterView,
+  problems: readonly ClientProblem[],
+  symptom: RuleResult,
+): ClientProblem | undefined {
+  const isDown = ({ symptomOf }: RuleResult): boolean => {
     const service = symptomOf && view.find('Service', symptomOf.namespace ?? '', symptomOf.name);
     return service !== undefined && hasReadyEndpoints(view, service) === false;
   };
@@ -230,7 +234,7 @@ export function loggedDependencyProblem(
   context: Context,
   subject: ContainerInPod,
   lines: readonly string[],
-  symptom: Problem,
+  symptom: RuleResult,
 ): ClientProblem {
   const { view } = context;
   const { workload, container, pod } = subject;

@@ -1,5 +1,5 @@
 import { findCondition, isObject } from '#machinery';
-import { type ObjectName, type ObjectRef, refKey, refOf } from '../cause';
+import { type ObjectName, type ObjectRef, refKey, refOf } from '../problem';
 import { type ClusterView } from '../cluster-view';
 import { type Context, type Finding, finding, fromCondition, quote } from '../finding';
 import { neededResources } from '../snapshot';

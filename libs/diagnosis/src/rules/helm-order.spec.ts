@@ -1,6 +1,6 @@
 import { type Container, type PodSpec } from '#api';
 import { type KubernetesObject } from '#machinery';
-import { formatRef, refOf } from '../cause';
+import { formatRef, refOf } from '../problem';
 import { diagnose } from '../diagnose';
 import { neededResources, type PlannedObject } from '../snapshot';
 

@@ -1,6 +1,6 @@
 import { groupBy } from '#machinery';
 import { configuredAddresses, serviceNamed } from '../addresses';
-import { type Field, formatRef, type ObjectName, refKey, refOf } from '../cause';
+import { type Field, formatRef, type ObjectName, refKey, refOf } from '../problem';
 import { nameOf } from '../cluster-view';
 import { type Context, type Finding, finding, quote } from '../finding';
 import {

@@ -1,5 +1,5 @@
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
-import { type Problem, problem, quote } from '../finding';
+import { problem, quote, type RuleResult } from '../finding';
 import { hintsFor } from '../near-names';
 import { type ContainerInPod } from './container-in-pod';
 
@@ -23,7 +23,7 @@ const pullFailures = [
 export function imageProblem(
   view: ClusterView,
   { pod, container, status, field }: ContainerInPod,
-): Problem | undefined {
+): RuleResult | undefined {
   const { reason = '', message = '' } = status.state?.waiting ?? {};
   const { image = '' } = container;
   const details = { field: [...field, 'image'], evidence: quote('status', message) };
@@ -45,7 +45,7 @@ export function imageProblem(
   return { ...(secretProblem ?? unusedSecret ?? problem(id, { image }, details)), evidence };
 }
 
-function pullSecretProblem(view: ClusterView, pod: ContainerInPod['pod'], image: string): Problem | undefined {
+function pullSecretProblem(view: ClusterView, pod: ContainerInPod['pod'], image: string): RuleResult | undefined {
   const { namespace = '' } = pod.metadata ?? {};
   for (const [index, { name = '' }] of (pod.spec?.imagePullSecrets ?? []).entries()) {
     const field = ['imagePullSecrets', index];
@@ -71,7 +71,7 @@ function isRegistryCredential(secretType = ''): boolean {
  * A pull is denied, the pod has no imagePullSecrets, and its namespace has a registry Secret. Not for Docker Hub, which
  * responds with the same error to a misspelled image name.
  */
-function unusedSecretProblem(view: ClusterView, pod: ContainerInPod['pod'], image: string): Problem | undefined {
+function unusedSecretProblem(view: ClusterView, pod: ContainerInPod['pod'], image: string): RuleResult | undefined {
   if (pod.spec?.imagePullSecrets?.length || !/^(?!docker\.io\/)[^/]*[.:][^/]*\//.test(image)) return undefined;
   const secret = view.within('Secret', namespaceOf(pod)).find(({ type }) => isRegistryCredential(type));
   return secret && problem('pull-secret-unused', { image, name: nameOf(secret) }, { field: ['imagePullSecrets'] });

@@ -1,7 +1,7 @@
 import { controllerOf, findCondition, isConditionTrue } from '#machinery';
-import { type CauseId, refOf } from '../cause';
+import { type ProblemId, refOf } from '../problem';
 import { type ClusterView, nameOf, timeOfEvent } from '../cluster-view';
-import { type Finding, finding, fromCondition, type Problem, quote } from '../finding';
+import { finding, type Finding, fromCondition, quote, type RuleResult } from '../finding';
 import { wordsOf } from '../settings';
 import { type Of } from '../snapshot';
 import { byAge, isKind, type Workload } from '../workloads';
@@ -9,7 +9,7 @@ import { byAge, isKind, type Workload } from '../workloads';
 /** A Job that has failed fewer times is still retrying as designed. */
 const toleratedFailures = 3;
 /** No retry helps against these. */
-const lasting: ReadonlySet<CauseId> = new Set([
+const lasting: ReadonlySet<ProblemId> = new Set([
   'command-not-found',
   'command-not-executable',
   'image-wrong-platform',
@@ -44,7 +44,7 @@ function failureOf({ status }: Of<'Job'>) {
 }
 
 /** For a Job or a CronJob: whether a problem of one of its pods is worth reporting. */
-export function batchFilter(workload: Workload): (pod: Of<'Pod'>, found: Problem) => boolean {
+export function batchFilter(workload: Workload): (pod: Of<'Pod'>, found: RuleResult) => boolean {
   const jobs = new Map(openJobs(workload).map((job) => [nameOf(job), job]));
   return (pod, { id }) => {
     const job = jobs.get(controllerOf(pod)?.name ?? '');

@@ -1,6 +1,6 @@
 import { findCondition } from '#machinery';
 import { isPodReady } from '#pods';
-import { refOf } from '../cause';
+import { refOf } from '../problem';
 import { namespaceOf } from '../cluster-view';
 import { type Context, type Finding, finding, quote } from '../finding';
 import { type Listener, listenersOf, loopbackEvidence, udpOnlyEvidence } from '../listening';

@@ -1,6 +1,6 @@
-import { type CauseId, type Evidence } from '../cause';
+import { type Evidence, type ProblemId } from '../problem';
 import { type ClusterView } from '../cluster-view';
-import { type Problem, problem, quote } from '../finding';
+import { problem, quote, type RuleResult } from '../finding';
 import { pathsInLine, resolvePath } from '../logged-paths';
 import { networkFailureIn } from '../network-failures';
 import { countOomKills } from '../observations';
@@ -37,10 +37,10 @@ export const missingInterpreter =
   /(^|: )exec [^\s:]+: no such file|exec user process caused:? "?no such file|missing dynamic library/;
 const firstUnprivilegedPort = 1024;
 
-type LogRule = (line: string, subject: ContainerInPod, view: ClusterView) => Problem | undefined;
+type LogRule = (line: string, subject: ContainerInPod, view: ClusterView) => RuleResult | undefined;
 
 /** A rule for a cause that the line alone proves. @param lookalike lines that have the same words for another failure */
-function onLine(id: CauseId, pattern: RegExp, lookalike?: RegExp): LogRule {
+function onLine(id: ProblemId, pattern: RegExp, lookalike?: RegExp): LogRule {
   return (line, { container, field }) =>
     pattern.test(line) && !lookalike?.test(line) ? { id, params: { container: container.name }, field } : undefined;
 }
@@ -108,7 +108,7 @@ const logRules: readonly LogRule[] = [
 ];
 
 /** With cgroups v1 the kernel kills single processes, and the container's status does not show it. */
-function childMemoryProblem(line: string, subject: ContainerInPod, view: ClusterView): Problem | undefined {
+function childMemoryProblem(line: string, subject: ContainerInPod, view: ClusterView): RuleResult | undefined {
   const { container, field } = subject;
   const limit = container.resources?.limits?.['memory'];
   if (limit === undefined || !/SIGKILL|\bsignal 9\b|\bkilled\b/i.test(line)) return undefined;
@@ -121,7 +121,7 @@ function childMemoryProblem(line: string, subject: ContainerInPod, view: Cluster
   return problem('child-out-of-memory', { container: container.name, limit }, details);
 }
 
-function readOnlyProblem(line: string, { container, workload, field }: ContainerInPod): Problem | undefined {
+function readOnlyProblem(line: string, { container, workload, field }: ContainerInPod): RuleResult | undefined {
   if (!/read-only file system|EROFS/i.test(line)) return undefined;
   const mount = absolutePathsIn(line, container)
     .map((path) => mountOf(container, path))
@@ -132,7 +132,7 @@ function readOnlyProblem(line: string, { container, workload, field }: Container
   return problem('read-only-filesystem', { container: container.name }, { field, evidence });
 }
 
-function permissionProblem(line: string, subject: ContainerInPod): Problem | undefined {
+function permissionProblem(line: string, subject: ContainerInPod): RuleResult | undefined {
   const container = subject.container.name;
   if (!/permission denied|EACCES|operation not permitted/i.test(line) || remoteDenial.test(line)) return undefined;
   if (/\b(bind|listen)\b/i.test(line) && pathsInLine(line).length === 0) {
@@ -162,7 +162,7 @@ function deniedPaths(line: string, { container }: ContainerInPod): string[] {
   return given.flatMap((word) => resolvePath(word, undefined) ?? []).filter((path) => !hasFileExtension(path));
 }
 
-function missingFileProblem(line: string, { container, pod, field }: ContainerInPod): Problem | undefined {
+function missingFileProblem(line: string, { container, pod, field }: ContainerInPod): RuleResult | undefined {
   const [path] = missingFile.test(line) ? pathsInLine(line) : [];
   if (path === undefined || line.includes('.s.PGSQL')) return undefined;
   const hasToken = (pod.spec?.volumes ?? []).some(({ name }) => name.startsWith('kube-api-access'));
@@ -175,7 +175,7 @@ function missingFileProblem(line: string, { container, pod, field }: ContainerIn
 }
 
 export interface LoggedProblem {
-  readonly found: Problem;
+  readonly found: RuleResult;
   readonly line: string;
 }
 

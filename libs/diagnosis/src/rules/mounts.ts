@@ -1,5 +1,5 @@
 import { type ClusterView } from '../cluster-view';
-import { type Problem, problem, quote } from '../finding';
+import { problem, quote, type RuleResult } from '../finding';
 import { pathsInLine, resolvePath } from '../logged-paths';
 import { nearName } from '../near-names';
 import { type Files, filesIn, type Mount, wordsOf } from '../settings';
@@ -39,7 +39,7 @@ export function absolutePathsIn(line: string, { workingDir }: Container): string
 function missingSubPaths(
   view: ClusterView,
   { workload, container, field }: Pick<ContainerInPod, 'workload' | 'container' | 'field'>,
-): Problem[] {
+): RuleResult[] {
   return (container.volumeMounts ?? []).flatMap((mount, index) => {
     const { name: volume, subPath, mountPath: path } = mount;
     const files = subPath ? filesIn(view, workload, mount) : undefined;
@@ -53,7 +53,7 @@ function missingSubPaths(
 }
 
 /** Charts mount files that they create only with some values, so without a crash only a likely misspelling counts. */
-export function misspelledSubPaths(view: ClusterView, workload: Workload): Problem[] {
+export function misspelledSubPaths(view: ClusterView, workload: Workload): RuleResult[] {
   return containersOf(workload.spec)
     .flatMap((each) => missingSubPaths(view, { workload, ...each }))
     .filter(({ suggestion }) => suggestion !== undefined)
@@ -61,7 +61,7 @@ export function misspelledSubPaths(view: ClusterView, workload: Workload): Probl
 }
 
 /** It looks at a running pod, which also has the claims of a StatefulSet and the containers that webhooks add. */
-export function unmountedClaims({ pods }: Workload): Problem[] {
+export function unmountedClaims({ pods }: Workload): RuleResult[] {
   const spec = pods.find(({ status }) => status?.phase === 'Running')?.spec;
   if (spec?.volumes === undefined) return [];
   const used = containersOf(spec).flatMap(({ container: { volumeMounts = [], volumeDevices = [] } }) => [
@@ -76,7 +76,7 @@ export function unmountedClaims({ pods }: Workload): Problem[] {
 }
 
 /** The mount that explains a line about a file. */
-export function mountProblem(line: string, subject: ContainerInPod, view: ClusterView): Problem | undefined {
+export function mountProblem(line: string, subject: ContainerInPod, view: ClusterView): RuleResult | undefined {
   const { container } = subject;
   if (/is a directory|EISDIR|not a directory/i.test(line)) {
     const paths = absolutePathsIn(line, container);
@@ -103,7 +103,7 @@ function mountedAsDirectory(
   view: ClusterView,
   { workload, container, field }: ContainerInPod,
   isSuspect: (mountPath: string) => boolean,
-): Problem | undefined {
+): RuleResult | undefined {
   const mount = container.volumeMounts?.find(
     (each) => !each.subPath && filesIn(view, workload, each) && isSuspect(each.mountPath),
   );
@@ -117,7 +117,7 @@ function mountedAsDirectory(
   );
 }
 
-function hiddenFileProblem(view: ClusterView, subject: ContainerInPod, path: string): Problem | undefined {
+function hiddenFileProblem(view: ClusterView, subject: ContainerInPod, path: string): RuleResult | undefined {
   const { workload, container, field } = subject;
   const mount = mountOf(container, path);
   const files = mount && filesIn(view, workload, mount);
@@ -135,7 +135,7 @@ function hiddenFileProblem(view: ClusterView, subject: ContainerInPod, path: str
 }
 
 /** A script from a ConfigMap whose first line makes the kernel look for the interpreter `/bin/sh\r`. */
-export function lineEndingProblem(view: ClusterView, subject: ContainerInPod): Problem | undefined {
+export function lineEndingProblem(view: ClusterView, subject: ContainerInPod): RuleResult | undefined {
   const { workload, container, field } = subject;
   const words = wordsOf(container)
     .flatMap((word) => word.split(/[\s;&|'"]+/))

@@ -1,6 +1,6 @@
 import { type Labels, labelSelectorMatcher } from '#machinery';
 import { isTeamPolicy } from '#teams';
-import { type Field, refOf } from '../cause';
+import { type Field, refOf } from '../problem';
 import { type ClusterView, formatLabels, nameOf, namespaceOf } from '../cluster-view';
 import { type Context, type Finding, finding, quote } from '../finding';
 import { nearSelector } from '../near-names';

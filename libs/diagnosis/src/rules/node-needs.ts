@@ -1,5 +1,5 @@
 import { type ClusterView } from '../cluster-view';
-import { type Problem, problem } from '../finding';
+import { problem, type RuleResult } from '../finding';
 import { containersOf, type Workload } from '../workloads';
 
 const runtimeSocket = /^(\/var)?\/run\/((k3s\/)?containerd|crio)(\/(\w+\.sock)?)?$/;
@@ -10,7 +10,7 @@ const dockerSocket = /^(\/var)?\/run\/docker\.sock$/;
  * What a workload needs and one of its nodes lacks: a socket of a container runtime or of the kubelet, or a claimed device.
  * @param isFailing whether its pods fail
  */
-export function unmetNodeNeed(view: ClusterView, { spec, pods }: Workload, isFailing: boolean): Problem | undefined {
+export function unmetNodeNeed(view: ClusterView, { spec, pods }: Workload, isFailing: boolean): RuleResult | undefined {
   const hasNodeWith = (runtime: RegExp): boolean =>
     pods.some((pod) =>
       runtime.test(view.find('Node', '', pod.spec?.nodeName ?? '')?.status?.nodeInfo?.containerRuntimeVersion ?? ''),

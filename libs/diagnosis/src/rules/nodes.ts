@@ -1,6 +1,8 @@
-import { findCondition } from '#machinery';
-import { refOf } from '../cause';
-import { type Context, type Finding, finding, fromCondition, quote } from '../finding';
+import { type Node } from '#api';
+import { type DeepReadonly, findCondition } from '#machinery';
+import { type Problem, refOf } from '../problem';
+import { type Context, contextOf, type Finding, finding, fromCondition, quote } from '../finding';
+import { toCause } from '../root-causes';
 
 /** A new node is not ready until its network plugin runs. */
 const joiningSeconds = 60;
@@ -28,4 +30,10 @@ export function* nodeFindings({ view }: Context): Iterable<Finding> {
       }
     }
   }
+}
+
+/** The problems of nodes as `diagnose` finds them, for callers that have no other objects. */
+export function findNodeProblems(nodes: readonly DeepReadonly<Node>[], now: number): Problem[] {
+  const objects = nodes.map((node) => ({ ...node, apiVersion: 'v1', kind: 'Node' }));
+  return [...nodeFindings(contextOf({ objects, listed: [{ kind: 'Node' }], now }))].map(toCause);
 }

@@ -1,5 +1,5 @@
 import { type Backend, backendsOf } from '../backends';
-import { refOf } from '../cause';
+import { refOf } from '../problem';
 import { type Context, type Finding, finding, quote } from '../finding';
 
 interface LoggedRequest {

@@ -1,9 +1,9 @@
 import { findCondition, isConditionTrue } from '#machinery';
 import { deadlineGraceAnnotation } from '#pods';
 import { supersededMark } from '#volumes';
-import { refOf } from '../cause';
+import { refOf } from '../problem';
 import { type ClusterView, timeOfEvent } from '../cluster-view';
-import { type Context, type Problem, problem, quote } from '../finding';
+import { type Context, problem, quote, type RuleResult } from '../finding';
 import { type Of } from '../snapshot';
 import { type Workload } from '../workloads';
 import { containersInPod } from './container-in-pod';
@@ -19,9 +19,9 @@ const startSeconds = 300;
 const gateSeconds = 60;
 
 /** The problems of a pod that is not being deleted, by container. The key '' stands for the whole pod. */
-export function podProblems(context: Context, workload: Workload, pod: Of<'Pod'>): Map<string, Problem> {
+export function podProblems(context: Context, workload: Workload, pod: Of<'Pod'>): Map<string, RuleResult> {
   const { view } = context;
-  const ofPod = (found: Problem | undefined) => new Map(found === undefined ? [] : [['', found]]);
+  const ofPod = (found: RuleResult | undefined) => new Map(found === undefined ? [] : [['', found]]);
   const { phase, reason } = pod.status ?? {};
   // `nestor compose stop` ends pods by their deadline.
   const isStopped = reason === 'DeadlineExceeded' && pod.metadata?.annotations?.[deadlineGraceAnnotation] !== undefined;
@@ -36,7 +36,7 @@ export function podProblems(context: Context, workload: Workload, pod: Of<'Pod'>
   const [lost] = node === undefined ? view.eventsOf(pod, 'NodeNotReady') : [];
   if (lost !== undefined && !isConditionTrue(pod.status, 'Ready') && isConditionTrue(pod.status, 'ContainersReady'))
     return ofPod(problem('node-not-ready', {}, { evidence: quote('event', `${pod.spec.nodeName}: ${lost.message}`) }));
-  const problems = new Map<string, Problem>();
+  const problems = new Map<string, RuleResult>();
   for (const subject of containersInPod(workload, pod)) {
     const found = containerProblem(context, subject);
     if (found !== undefined) problems.set(subject.container.name, found);
@@ -46,7 +46,7 @@ export function podProblems(context: Context, workload: Workload, pod: Of<'Pod'>
   return ofPod(phase === 'Pending' ? setupProblem(view, workload, pod) : gateProblem(view, pod));
 }
 
-function failedProblem(view: ClusterView, pod: Of<'Pod'>): Problem {
+function failedProblem(view: ClusterView, pod: Of<'Pod'>): RuleResult {
   const { reason = 'Failed', message = '' } = pod.status ?? {};
   const details = { evidence: quote('status', message) };
   if (reason !== 'Evicted') return problem('pod-failed', { reason }, details);
@@ -57,7 +57,7 @@ function failedProblem(view: ClusterView, pod: Of<'Pod'>): Problem {
 }
 
 /** Why the kubelet has not got as far as the containers. */
-function setupProblem(view: ClusterView, workload: Workload, pod: Of<'Pod'>): Problem | undefined {
+function setupProblem(view: ClusterView, workload: Workload, pod: Of<'Pod'>): RuleResult | undefined {
   const node = pod.spec?.nodeName ?? '';
   const claim = stoppedClaimOf(view, pod);
   if (claim !== undefined) return problem('mount-fails', { node }, { symptomOf: refOf(claim), isOnlySymptom: true });
@@ -93,7 +93,7 @@ function setupProblem(view: ClusterView, workload: Workload, pod: Of<'Pod'>): Pr
     : problem('mount-fails', { node }, details);
 }
 
-function gateProblem(view: ClusterView, pod: Of<'Pod'>): Problem | undefined {
+function gateProblem(view: ClusterView, pod: Of<'Pod'>): RuleResult | undefined {
   const gate = pod.spec?.readinessGates?.find(({ conditionType }) => !isConditionTrue(pod.status, conditionType));
   const containers = findCondition(pod.status, 'ContainersReady');
   if (

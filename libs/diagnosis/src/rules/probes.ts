@@ -1,6 +1,6 @@
 import { backendsOf } from '../backends';
 import { type ClusterView, timeOfEvent } from '../cluster-view';
-import { type Problem, problem, quote } from '../finding';
+import { problem, quote, type RuleResult } from '../finding';
 import { type ListeningSocket } from '../inspections';
 import { listenersOf, loopbackEvidence } from '../listening';
 import { likelyName } from '../near-names';
@@ -43,7 +43,7 @@ function listeningPorts(container: Container): number[] {
 }
 
 /** Mistakes that the template shows. Fields are relative to the pod spec. */
-export function* probeMistakes(view: ClusterView, { spec }: Workload): Iterable<Problem> {
+export function* probeMistakes(view: ClusterView, { spec }: Workload): Iterable<RuleResult> {
   for (const { container, field: base } of containersOf(spec)) {
     const names = (container.ports ?? []).flatMap(({ name }) => name ?? []);
     const declared = listeningPorts(container);
@@ -124,7 +124,7 @@ function explainFailure(
   subject: ContainerInPod,
   name: ProbeName,
   { message, exchange, sockets }: ProbeFailure,
-): Problem | undefined {
+): RuleResult | undefined {
   const { container } = subject;
   const probe = container[name] ?? {};
   const params = { probe: name, container: container.name };
@@ -161,7 +161,7 @@ function refusalProblem(
   subject: ContainerInPod,
   name: ProbeName,
   sockets: ProbeFailure['sockets'],
-): Problem | undefined {
+): RuleResult | undefined {
   const { container, pod } = subject;
   const { field } = portOf(container[name] ?? {});
   const port = portNumberOf(container, name);
@@ -188,7 +188,7 @@ function refusalProblem(
   );
 }
 
-function failureOf(view: ClusterView, subject: ContainerInPod, name: ProbeName, otherwise: Problem): Problem {
+function failureOf(view: ClusterView, subject: ContainerInPod, name: ProbeName, otherwise: RuleResult): RuleResult {
   const prefix = name.replace('Probe', ' probe');
   const event = containerEvents(view, subject, 'Unhealthy').find(({ message = '' }) =>
     message.toLowerCase().startsWith(prefix),
@@ -217,7 +217,7 @@ export function killingProbeProblem(
   view: ClusterView,
   subject: ContainerInPod,
   since: string | undefined,
-): Problem | undefined {
+): RuleResult | undefined {
   const { container } = subject;
   const recent = containerEvents(view, subject, 'Killing').filter(
     (event) => !(Date.parse(timeOfEvent(event)) < Date.parse(since ?? '')),
@@ -229,12 +229,12 @@ export function killingProbeProblem(
   return failureOf(view, subject, 'startupProbe', startupProblem(container));
 }
 
-function startupProblem({ name, startupProbe = {} }: Container): Problem {
+function startupProblem({ name, startupProbe = {} }: Container): RuleResult {
   return problem('startup-probe-fails', { container: name, seconds: budgetSeconds(startupProbe) });
 }
 
 /** Why a running container is not ready. Undefined while its probes give it time to start. */
-export function readinessProblem(view: ClusterView, subject: ContainerInPod): Problem | undefined {
+export function readinessProblem(view: ClusterView, subject: ContainerInPod): RuleResult | undefined {
   const { container, status } = subject;
   if (status.started === false && view.isOlderThan(status.state?.running?.startedAt, deploySeconds)) {
     const starting = failureOf(view, subject, 'startupProbe', startupProblem(container));

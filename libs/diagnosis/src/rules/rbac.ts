@@ -1,6 +1,6 @@
-import { formatRef, type ObjectRef, refOf } from '../cause';
+import { formatRef, type ObjectRef, refOf } from '../problem';
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
-import { type Context, type Finding, type Problem, problem } from '../finding';
+import { type Context, type Finding, problem, type RuleResult } from '../finding';
 import { hintsFor, nearName } from '../near-names';
 import { wordsOf } from '../settings';
 import { type Of } from '../snapshot';
@@ -28,7 +28,7 @@ function deniedRequest(line: string, { workload, container }: ContainerInPod): s
   return resource === undefined ? [] : [user, name ? 'get' : 'list', resource];
 }
 
-export function apiAccessProblem(line: string, subject: ContainerInPod, view: ClusterView): Problem | undefined {
+export function apiAccessProblem(line: string, subject: ContainerInPod, view: ClusterView): RuleResult | undefined {
   const [user, verb = '', resource = ''] = deniedRequest(line, subject);
   if (user === undefined) return undefined;
   const details = { field: ['serviceAccountName'], symptomOf: brokenBindingOf(view, user) };
@@ -81,7 +81,7 @@ export function accountsWith(view: ClusterView, namespace: string, verb: string,
 function brokenBindingOf(view: ClusterView, user: string): ObjectRef | undefined {
   const [, namespace, account] = /^system:serviceaccount:([^:]+):(.+)$/.exec(user) ?? [];
   if (namespace === undefined) return undefined;
-  const isMeantForAccount = (binding: Binding, { id, params, suggestion }: Problem): boolean => {
+  const isMeantForAccount = (binding: Binding, { id, params, suggestion }: RuleResult): boolean => {
     if (id === 'subject-missing') {
       const meant = suggestion?.includes('/') ? suggestion : `${params['namespace']}/${suggestion}`;
       return meant === `${namespace}/${account}`;
@@ -96,7 +96,7 @@ function brokenBindingOf(view: ClusterView, user: string): ObjectRef | undefined
   return broken && refOf(broken);
 }
 
-function* bindingProblems(view: ClusterView, binding: Binding): Iterable<Problem> {
+function* bindingProblems(view: ClusterView, binding: Binding): Iterable<RuleResult> {
   const { name } = binding.roleRef;
   const kind = binding.roleRef.kind === 'Role' ? 'Role' : 'ClusterRole';
   const scope = kind === 'Role' ? namespaceOf(binding) : '';

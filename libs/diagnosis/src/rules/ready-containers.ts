@@ -1,13 +1,13 @@
 import { configuredAddresses } from '../addresses';
-import { type CauseId } from '../cause';
-import { type Context, type Problem, problem } from '../finding';
+import { type ProblemId } from '../problem';
+import { type Context, problem, type RuleResult } from '../finding';
 import { linesSinceSuccess, networkFailureIn } from '../network-failures';
 import { type ContainerInPod, logCommand } from './container-in-pod';
 import { loggedDependencyProblem } from './dependencies';
 import { lastWords, logEvidence, type LoggedProblem, problemInLog } from './log-lines';
 
 /** A working program does not log these. */
-const ownFailures: ReadonlySet<CauseId> = new Set([
+const ownFailures: ReadonlySet<ProblemId> = new Set([
   'api-access-denied',
   'service-account-unused',
   'subject-wrong-namespace',
@@ -18,9 +18,9 @@ const ownFailures: ReadonlySet<CauseId> = new Set([
   'child-out-of-memory',
   'docker-resolver',
 ]);
-const loginFailures: ReadonlySet<CauseId> = new Set(['login-refused', 'secret-line-break', 'variable-unexpanded']);
+const loginFailures: ReadonlySet<ProblemId> = new Set(['login-refused', 'secret-line-break', 'variable-unexpanded']);
 /** A server logs these, too, about the mistakes of its clients. */
-const clientFailures: ReadonlySet<CauseId> = new Set([
+const clientFailures: ReadonlySet<ProblemId> = new Set([
   ...loginFailures,
   'database-missing',
   'table-missing',
@@ -36,7 +36,7 @@ const serverLine = /\[\d+\] \S* ?(FATAL|ERROR|LOG|DETAIL|STATEMENT): /;
 /** Healthy programs also wait for something, or mention a timeout. */
 const clearFailure = /refused|timed out|i\/o timeout|ETIMEDOUT|unreachable|error|fail|cannot|can't|could not|unable/i;
 /** Any server may be down for a moment, so a failed connection counts only if the cluster shows why. */
-const unconfirmed: ReadonlySet<CauseId> = new Set([
+const unconfirmed: ReadonlySet<ProblemId> = new Set([
   'container-crashes',
   'connection-fails',
   'pod-address-stale',
@@ -50,7 +50,7 @@ function isFailureOfClient({ view }: Context, subject: ContainerInPod, { found, 
 }
 
 /** A ready container whose log ends with a failure. It may work in part, so the problem is a warning. */
-export function readyContainerProblem(context: Context, subject: ContainerInPod): Problem | undefined {
+export function readyContainerProblem(context: Context, subject: ContainerInPod): RuleResult | undefined {
   const { view } = context;
   if (view.snapshot.isSimulated) return undefined;
   const lines = linesSinceSuccess(lastWords(view.logOf(subject.pod, subject.container.name)));

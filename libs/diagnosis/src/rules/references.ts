@@ -1,6 +1,6 @@
-import { type Field } from '../cause';
+import { type Field } from '../problem';
 import { type ClusterView } from '../cluster-view';
-import { type Problem, problem, quote } from '../finding';
+import { problem, quote, type RuleResult } from '../finding';
 import { hintsFor, likelyName, nearName } from '../near-names';
 import { type Container, containersOf, type Spec, type Workload } from '../workloads';
 
@@ -96,7 +96,7 @@ export function* referencesOf(spec: Spec): Iterable<Reference> {
   }
 }
 
-function keyMissing(kind: string, name: string, key: string, details: Partial<Problem>): Problem {
+function keyMissing(kind: string, name: string, key: string, details: Partial<RuleResult>): RuleResult {
   return problem(kind === 'Secret' ? 'secret-key-missing' : 'configmap-key-missing', { name, key }, details);
 }
 
@@ -105,7 +105,7 @@ function keysOf(view: ClusterView, kind: ReferredKind, namespace: string, name: 
   return object && Object.keys({ ...object.data, ...object.binaryData });
 }
 
-function missingReference(view: ClusterView, namespace: string, reference: Reference): Problem | undefined {
+function missingReference(view: ClusterView, namespace: string, reference: Reference): RuleResult | undefined {
   const { kind, name, key, field, keyField } = reference;
   if (!name || automatic.has(`${kind}/${name}`)) return undefined;
   const scope = clusterScoped.has(kind) ? '' : namespace;
@@ -118,7 +118,7 @@ function missingReference(view: ClusterView, namespace: string, reference: Refer
 }
 
 /** The objects and keys that the pod template needs, and that are known not to exist. */
-export function* missingReferences(view: ClusterView, { spec, specField, namespace }: Workload): Iterable<Problem> {
+export function* missingReferences(view: ClusterView, { spec, specField, namespace }: Workload): Iterable<RuleResult> {
   for (const reference of referencesOf(spec)) {
     const found = reference.optional ? undefined : missingReference(view, namespace, reference);
     if (found !== undefined) yield { ...found, field: [...specField, ...(found.field ?? [])] };
@@ -126,7 +126,7 @@ export function* missingReferences(view: ClusterView, { spec, specField, namespa
 }
 
 /** An optional reference lets the container start without its setting. The field is relative to the pod spec. */
-export function misspelledOptionalReference(view: ClusterView, { spec, namespace }: Workload): Problem | undefined {
+export function misspelledOptionalReference(view: ClusterView, { spec, namespace }: Workload): RuleResult | undefined {
   return [...referencesOf(spec)]
     .flatMap((reference) => (reference.optional && missingReference(view, namespace, reference)) || [])
     .find(({ params, suggestion }) => suggestion && nearName(String(params['key'] ?? params['name']), [suggestion]));
@@ -149,7 +149,7 @@ export function referenceInMessage(
   view: ClusterView,
   { namespace, spec }: Workload,
   message: string,
-): Problem | 'resolved' | undefined {
+): RuleResult | 'resolved' | undefined {
   const details = { evidence: quote('event', message) };
   for (const [kind, pattern] of notFoundMessages) {
     const name = pattern.exec(message)?.[1];

@@ -1,5 +1,5 @@
 import { type Backend, backendsOf, type Route } from '../backends';
-import { refOf } from '../cause';
+import { refOf } from '../problem';
 import { type Context, type Finding, finding, problem, quote } from '../finding';
 import { type PodRequest } from '../inspections';
 import { closedPortFinding, type Endpoint, endpointOf, type Exchange, exchangeWith } from '../observations';

@@ -1,14 +1,14 @@
 import { findCondition } from '#machinery';
 import { isPodReady, requiredNodeAffinity, withDaemonTolerations } from '#pods';
 import { type ClusterView, nameOf } from '../cluster-view';
-import { fromCondition, type Problem, problem } from '../finding';
+import { fromCondition, problem, type RuleResult } from '../finding';
 import { likelyName, nearName } from '../near-names';
 import { type Of } from '../snapshot';
 import { isKind, type Workload } from '../workloads';
 import { blockingTaint, unmatchedSelector } from './scheduling';
 
 /** Problems of the controller itself, rather than of its pods. */
-export function* controllerProblems(view: ClusterView, workload: Workload): Iterable<Problem> {
+export function* controllerProblems(view: ClusterView, workload: Workload): Iterable<RuleResult> {
   const [controller] = workload.controllers;
   const { ref, namespace, spec, specField } = workload;
   if (controller === undefined || controller.metadata?.deletionTimestamp !== undefined) return;
@@ -48,7 +48,7 @@ export function* controllerProblems(view: ClusterView, workload: Workload): Iter
 export function blockedRolloutProblem(
   { controllers: [controller], namespace }: Workload,
   pod: Of<'Pod'>,
-): Problem | undefined {
+): RuleResult | undefined {
   if (controller === undefined || !isKind(controller, 'StatefulSet') || isPodReady(pod)) return undefined;
   const { podManagementPolicy, updateStrategy } = controller.spec ?? {};
   const [wanted, actual] = [controller.status?.updateRevision, pod.metadata?.labels?.['controller-revision-hash']];

@@ -1,9 +1,9 @@
 import { acmeEvents } from '#acme';
 import { getOrCreate, keyOf } from '#machinery';
 import { backendsOf, matchesHost, type Route } from '../backends';
-import { type Field, refOf } from '../cause';
+import { type Field, refOf } from '../problem';
 import { type ClusterView, nameOf, namespaceOf, timeOfEvent } from '../cluster-view';
-import { type Context, type Finding, finding, fromCondition, type Problem, problem, quote } from '../finding';
+import { type Context, finding, type Finding, fromCondition, problem, quote, type RuleResult } from '../finding';
 import { hintsFor, likelyName } from '../near-names';
 import { findServicePort } from '../ports';
 import { type AnyObject, type Of } from '../snapshot';
@@ -18,7 +18,7 @@ const endpointSeconds = 10;
 
 export function* routeFindings(context: Context): Iterable<Finding> {
   const { view } = context;
-  const placed = (object: AnyObject, problems: readonly Problem[]): Finding[] =>
+  const placed = (object: AnyObject, problems: readonly RuleResult[]): Finding[] =>
     problems.map((found) => ({ ...found, object: refOf(object) }));
   for (const ingress of view.live('Ingress')) {
     yield* placed(ingress, [
@@ -65,7 +65,7 @@ function isScaledDownOnPurpose({ view, workloads }: Context, service: Of<'Servic
   return isAutoscaled || workloads.within(namespace).every((workload) => !workload.wantsPods || isBatch(workload));
 }
 
-function* backendProblems(view: ClusterView, route: Route): Iterable<Problem> {
+function* backendProblems(view: ClusterView, route: Route): Iterable<RuleResult> {
   for (const { namespace, service: name, port, field } of backendsOf(route)) {
     const service = view.find('Service', namespace, name);
     if (view.isMissing('Service', namespace, name)) {
@@ -89,7 +89,7 @@ function classOf({ spec, metadata }: Of<'Ingress'>): string | undefined {
   return spec?.ingressClassName ?? metadata?.annotations?.['kubernetes.io/ingress.class'];
 }
 
-function* classProblems(view: ClusterView, ingress: Of<'Ingress'>): Iterable<Problem> {
+function* classProblems(view: ClusterView, ingress: Of<'Ingress'>): Iterable<RuleResult> {
   // Some controllers serve Ingresses without an IngressClass. An address proves that one does.
   if (!view.knows('IngressClass') || ingress.status?.loadBalancer?.ingress?.length) return;
   const name = classOf(ingress);
@@ -109,7 +109,7 @@ function* classProblems(view: ClusterView, ingress: Of<'Ingress'>): Iterable<Pro
   }
 }
 
-function* ingressTlsProblems(view: ClusterView, ingress: Of<'Ingress'>): Iterable<Problem> {
+function* ingressTlsProblems(view: ClusterView, ingress: Of<'Ingress'>): Iterable<RuleResult> {
   for (const [index, { secretName, hosts = [] }] of (ingress.spec?.tls ?? []).entries()) {
     if (secretName)
       yield* certificateProblems(view, ingress, {
@@ -145,7 +145,7 @@ interface TlsUse {
 }
 
 /** A failed ACME order is the cause of whatever is wrong with its Secret. It is only a warning while the old certificate serves. */
-function certificateProblems(view: ClusterView, user: AnyObject, use: TlsUse): Problem[] {
+function certificateProblems(view: ClusterView, user: AnyObject, use: TlsUse): RuleResult[] {
   const { name, field } = use;
   const problems = [...secretProblems(view, user, use)];
   const [failed, settled] = [acmeEvents.failed, acmeEvents.settled].map((reason) =>
@@ -165,7 +165,7 @@ function* secretProblems(
   view: ClusterView,
   { metadata }: AnyObject,
   { namespace, name, hosts, field }: TlsUse,
-): Iterable<Problem> {
+): Iterable<RuleResult> {
   if (view.isMissing('Secret', namespace, name)) {
     const hasIssuer = Object.keys(metadata?.annotations ?? {}).some((key) => /^cert-manager\.io\/|tls-acme$/.test(key));
     if (hasIssuer && !view.isOlderThan(metadata?.creationTimestamp, issuingSeconds)) return;
@@ -193,7 +193,7 @@ function* secretProblems(
   }
 }
 
-function* parentProblems(view: ClusterView, route: Of<'HTTPRoute'>): Iterable<Problem> {
+function* parentProblems(view: ClusterView, route: Of<'HTTPRoute'>): Iterable<RuleResult> {
   for (const [index, { kind = 'Gateway', namespace = namespaceOf(route), name }] of (
     route.spec?.parentRefs ?? []
   ).entries()) {
@@ -219,7 +219,7 @@ function* parentProblems(view: ClusterView, route: Of<'HTTPRoute'>): Iterable<Pr
   }
 }
 
-function* gatewayProblems(view: ClusterView, gateway: Of<'Gateway'>): Iterable<Problem> {
+function* gatewayProblems(view: ClusterView, gateway: Of<'Gateway'>): Iterable<RuleResult> {
   const { gatewayClassName: name = '', listeners = [] } = gateway.spec ?? {};
   const affected = view
     .all('HTTPRoute')

@@ -1,8 +1,8 @@
 import { compareQuantities, findCondition, formatQuantity, parseQuantity } from '#machinery';
 import { podRequests, requiredNodeAffinity, untoleratedTaint } from '#pods';
-import { type Field, refOf } from '../cause';
+import { type Field, refOf } from '../problem';
 import { type ClusterView, formatLabels, namespaceOf } from '../cluster-view';
-import { fromCondition, type Problem, problem } from '../finding';
+import { fromCondition, problem, type RuleResult } from '../finding';
 import { nearName, nearSelector } from '../near-names';
 import { type Of } from '../snapshot';
 import { containersOf, type Spec, type Workload } from '../workloads';
@@ -22,7 +22,7 @@ interface Pending {
  * The scheduler gives the first reason for each node, in the order of its filters. This table has the reverse order: the nodes that
  * came furthest are the ones that the pod was meant for.
  */
-const reasons: readonly (readonly [RegExp, (pending: Pending) => Problem])[] = [
+const reasons: readonly (readonly [RegExp, (pending: Pending) => RuleResult])[] = [
   [/no nodes available/, () => problem('no-nodes', {})],
   [/anti-affinity rules/, () => problem('anti-affinity-unsatisfied', {}, { field: ['affinity', 'podAntiAffinity'] })],
   [/pod affinity rules/, () => problem('pod-affinity-unsatisfied', {}, { field: ['affinity', 'podAffinity'] })],
@@ -37,7 +37,7 @@ const reasons: readonly (readonly [RegExp, (pending: Pending) => Problem])[] = [
 ];
 
 /** Why a pod has no node. Fields are relative to the pod spec. */
-export function schedulingProblem(view: ClusterView, workload: Workload, pod: Of<'Pod'>): Problem | undefined {
+export function schedulingProblem(view: ClusterView, workload: Workload, pod: Of<'Pod'>): RuleResult | undefined {
   const spec = pod.spec ?? workload.spec;
   const scheduled = findCondition(pod.status, 'PodScheduled');
   if (scheduled?.reason !== 'Unschedulable') return overlookedProblem(view, pod, spec);
@@ -55,7 +55,7 @@ export function schedulingProblem(view: ClusterView, workload: Workload, pod: Of
   return { ...details, ...(explain?.({ view, pod, spec, message }) ?? problem('unschedulable', {})) };
 }
 
-function overlookedProblem(view: ClusterView, pod: Of<'Pod'>, spec: Spec): Problem | undefined {
+function overlookedProblem(view: ClusterView, pod: Of<'Pod'>, spec: Spec): RuleResult | undefined {
   const { schedulerName: name = 'default-scheduler', schedulingGates = [] } = spec;
   const suggestion = nearName(name, ['default-scheduler']);
   if (suggestion === undefined && !view.isOlderThan(pod.metadata?.creationTimestamp, patienceSeconds)) return undefined;
@@ -69,7 +69,7 @@ function overlookedProblem(view: ClusterView, pod: Of<'Pod'>, spec: Spec): Probl
   return problem('scheduler-absent', { name }, { field: ['schedulerName'], suggestion });
 }
 
-function explainShortage({ view, pod, spec, message }: Pending): Problem {
+function explainShortage({ view, pod, spec, message }: Pending): RuleResult {
   const requests = podRequests(pod);
   const shortages = [...message.matchAll(/Insufficient ([\w./-]*\w)/g)].map(([, resource = '']) => {
     const amount = requests.get(resource) ?? parseQuantity('0');
@@ -96,7 +96,7 @@ function requestField(spec: Spec, resource: string): Field {
 }
 
 /** Tells apart a selector that matches no node from matching nodes that are down, cordoned or tainted. */
-function explainExcludedNodes({ view, spec, message }: Pending): Problem {
+function explainExcludedNodes({ view, spec, message }: Pending): RuleResult {
   const nodes = view.all('Node');
   const matching = nodes.filter(requiredNodeAffinity(spec) ?? (() => true));
   if (view.knows('Node') ? matching.length === 0 : message.includes('node affinity/selector'))
@@ -104,7 +104,10 @@ function explainExcludedNodes({ view, spec, message }: Pending): Problem {
   const down = matching.find((node) =>
     node.spec?.taints?.some(({ key }) => /^node\.kubernetes\.io\/(?!unschedulable)/.test(key)),
   );
-  if (down === undefined && message.includes('were unschedulable')) return problem('nodes-cordoned', {});
+  if (down === undefined && message.includes('were unschedulable'))
+    return problem('nodes-cordoned', {
+      cordonedNode: matching.find((node) => node.spec?.unschedulable)?.metadata?.name,
+    });
   const [text = /taint \{(.*?)\}/.exec(message)?.[1]] = (down ? [down] : matching).flatMap(
     (node) => blockingTaint(spec, node) ?? [],
   );
@@ -120,7 +123,7 @@ export function blockingTaint({ tolerations }: Spec, node: Of<'Node'>): string |
   return taint && `${taint.key}${taint.value ? `=${taint.value}` : ''}:${taint.effect}`;
 }
 
-export function unmatchedSelector(view: ClusterView, { nodeSelector, affinity }: Spec): Problem {
+export function unmatchedSelector(view: ClusterView, { nodeSelector, affinity }: Spec): RuleResult {
   if (nodeSelector !== undefined) {
     const suggestion = nearSelector(
       nodeSelector,

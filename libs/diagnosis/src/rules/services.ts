@@ -1,7 +1,7 @@
 import { controllerOf, type Labels } from '#machinery';
-import { formatRef, refOf } from '../cause';
+import { formatRef, refOf } from '../problem';
 import { type ClusterView, formatLabels, maximumHintCandidates, nameOf, namespaceOf } from '../cluster-view';
-import { type Context, type Finding, type Problem, problem, quote } from '../finding';
+import { type Context, type Finding, problem, quote, type RuleResult } from '../finding';
 import { likelyName, nearName, nearSelector } from '../near-names';
 import { endpointOf, listensOn } from '../observations';
 import {
@@ -51,7 +51,7 @@ function* machinePorts(
   view: ClusterView,
   object: Of<'Pod' | 'Service'>,
   asksFor: (port: number) => boolean,
-): Iterable<Problem> {
+): Iterable<RuleResult> {
   for (const { message = '', lastTimestamp } of view.eventsOf(object, 'MachinePortInUse')) {
     const port = Number(/\d+/.exec(message)?.[0]);
     if (asksFor(port) && !view.isOlderThan(lastTimestamp, 360))
@@ -59,7 +59,7 @@ function* machinePorts(
   }
 }
 
-function* serviceProblems(context: Context, service: Of<'Service'>): Iterable<Problem> {
+function* serviceProblems(context: Context, service: Of<'Service'>): Iterable<RuleResult> {
   const { selector = {}, type, ports = [] } = service.spec ?? {};
   if (type === 'LoadBalancer' && !service.status?.loadBalancer?.ingress?.length)
     yield* pendingAddress(context.view, service);
@@ -81,7 +81,7 @@ function* serviceProblems(context: Context, service: Of<'Service'>): Iterable<Pr
 }
 
 /** Finds Helm releases whose Services have the same selector. A single Service for two releases is taken for a canary. */
-function* mixedReleases(view: ClusterView, service: Of<'Service'>, servers: readonly Workload[]): Iterable<Problem> {
+function* mixedReleases(view: ClusterView, service: Of<'Service'>, servers: readonly Workload[]): Iterable<RuleResult> {
   const releases = [...new Set(servers.flatMap(({ labels }) => labels['app.kubernetes.io/instance'] ?? []))];
   if (releases.length < 2) return;
   const selector = formatLabels(service.spec?.selector ?? {});
@@ -96,7 +96,7 @@ function* mixedReleases(view: ClusterView, service: Of<'Service'>, servers: read
     );
 }
 
-function* pendingAddress(view: ClusterView, service: Of<'Service'>): Iterable<Problem> {
+function* pendingAddress(view: ClusterView, service: Of<'Service'>): Iterable<RuleResult> {
   const [failure] = view.eventsOf(service, 'SyncLoadBalancerFailed', 'AllocationFailed');
   if (failure === undefined && !view.isOlderThan(service.metadata?.creationTimestamp, loadBalancerSeconds)) return;
   yield problem(
@@ -106,7 +106,11 @@ function* pendingAddress(view: ClusterView, service: Of<'Service'>): Iterable<Pr
   );
 }
 
-function* unmatchedSelector({ view, workloads }: Context, service: Of<'Service'>, selector: Labels): Iterable<Problem> {
+function* unmatchedSelector(
+  { view, workloads }: Context,
+  service: Of<'Service'>,
+  selector: Labels,
+): Iterable<RuleResult> {
   const namespace = namespaceOf(service);
   if (!view.knows('Pod', namespace)) return;
   // An operator that owns both the Service and the pods moves labels between them, as in the failover of a database.
@@ -159,7 +163,7 @@ function portProblem(
   service: Of<'Service'>,
   port: ServicePort,
   servers: readonly Workload[],
-): Problem | undefined {
+): RuleResult | undefined {
   const { view } = context;
   const { targetPort = port.port, protocol = 'TCP' } = port;
   const affected = servers.map(({ ref }) => ref);

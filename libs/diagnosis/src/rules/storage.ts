@@ -10,9 +10,9 @@ import {
   volumeAnnotations,
 } from '#volumes';
 import { replicated } from '#volumes/replicated';
-import { refOf } from '../cause';
+import { refOf } from '../problem';
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
-import { type Context, type Finding, fromCondition, type Problem, problem, quote } from '../finding';
+import { type Context, type Finding, fromCondition, problem, quote, type RuleResult } from '../finding';
 import { hintsFor, likelyName } from '../near-names';
 import { type Of } from '../snapshot';
 
@@ -52,14 +52,14 @@ function podsByClaim(view: ClusterView): Map<string, Of<'Pod'>[]> {
   return users;
 }
 
-function deletionProblem(view: ClusterView, claim: Claim, pods: readonly Of<'Pod'>[]): Problem | undefined {
+function deletionProblem(view: ClusterView, claim: Claim, pods: readonly Of<'Pod'>[]): RuleResult | undefined {
   const user = pods.find(({ metadata }) => metadata?.deletionTimestamp === undefined);
   const since = claim.metadata?.deletionTimestamp;
   if (user === undefined || !view.isOlderThan(since, bindingSeconds)) return undefined;
   return problem('claim-still-used', { pod: nameOf(user) }, { severity: 'warning', since });
 }
 
-function claimProblem(view: ClusterView, claim: Claim, isUsed: boolean): Problem | undefined {
+function claimProblem(view: ClusterView, claim: Claim, isUsed: boolean): RuleResult | undefined {
   if (claim.status?.phase === 'Bound')
     return replicationProblem(claim) ?? strandedProblem(view, claim) ?? diskProblem(claim);
   const [event] = view.eventsOf(claim, 'ProvisioningFailed', 'FailedBinding', 'VolumeMismatch', 'ClaimLost');
@@ -69,7 +69,7 @@ function claimProblem(view: ClusterView, claim: Claim, isUsed: boolean): Problem
   return found && { since: claim.metadata?.creationTimestamp, ...found, evidence: quote('event', event?.message) };
 }
 
-function replicationProblem({ status }: Claim): Problem | undefined {
+function replicationProblem({ status }: Claim): RuleResult | undefined {
   const { reason, message, lastTransitionTime: since } = findCondition(status, replicated.claimCondition) ?? {};
   if (message === undefined) return undefined;
   const [summary = '', step = ''] = message.split(replicated.nextStepMark);
@@ -80,13 +80,12 @@ function replicationProblem({ status }: Claim): Problem | undefined {
   );
 }
 
-function diskProblem(claim: Claim): Problem | undefined {
+function diskProblem(claim: Claim): RuleResult | undefined {
   const condition = findCondition(claim.status, localPath.condition);
   if (condition === undefined) return undefined;
   if (condition.reason === 'StoppedOnFullDisk') return problem('claim-fills-disk', {}, fromCondition(condition));
   const severity = areWritersStopped(condition.reason) ? 'critical' : 'warning';
-  const params = { name: nameOf(claim), namespace: namespaceOf(claim) };
-  return problem('claim-beyond-size', params, { ...fromCondition(condition), severity });
+  return problem('claim-beyond-size', {}, { ...fromCondition(condition), severity });
 }
 
 /** A claim of the pod whose writers the node has stopped. */
@@ -96,7 +95,7 @@ export function stoppedClaimOf(view: ClusterView, pod: Of<'Pod'>): Claim | undef
     .find((claim) => areWritersStopped(findCondition(claim?.status, localPath.condition)?.reason));
 }
 
-function strandedProblem(view: ClusterView, claim: Claim): Problem | undefined {
+function strandedProblem(view: ClusterView, claim: Claim): RuleResult | undefined {
   const volume = boundVolumeOf(claim, (name) => view.find('PersistentVolume', '', name));
   if (volume?.metadata?.annotations?.[volumeAnnotations.provisionedBy] !== localPath.provisioner) return undefined;
   const [node] = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values ?? [];
@@ -107,7 +106,7 @@ function strandedProblem(view: ClusterView, claim: Claim): Problem | undefined {
   return isStranded ? problem('volume-node-missing', { node }) : undefined;
 }
 
-function namedVolumeProblem(view: ClusterView, claim: Claim, name: string): Problem | undefined {
+function namedVolumeProblem(view: ClusterView, claim: Claim, name: string): RuleResult | undefined {
   const field = ['spec', 'volumeName'];
   const volume = view.find('PersistentVolume', '', name);
   const owner = volume?.spec?.claimRef;
@@ -119,7 +118,7 @@ function namedVolumeProblem(view: ClusterView, claim: Claim, name: string): Prob
   return unmatchedProblem(view, claim);
 }
 
-function unmatchedProblem(view: ClusterView, { metadata, spec }: Claim): Problem | undefined {
+function unmatchedProblem(view: ClusterView, { metadata, spec }: Claim): RuleResult | undefined {
   if (!view.isOlderThan(metadata?.creationTimestamp, bindingSeconds)) return undefined;
   return problem('no-matching-volume', { size: spec?.resources?.requests?.['storage'] ?? '' }, { field: ['spec'] });
 }
@@ -129,7 +128,7 @@ function classProblem(
   claim: Claim,
   isUsed: boolean,
   event: Of<'Event'> | undefined,
-): Problem | undefined {
+): RuleResult | undefined {
   const name = claim.spec?.storageClassName;
   const field = ['spec', 'storageClassName'];
   const storageClass = view.find('StorageClass', '', name ?? '');

@@ -1,5 +1,5 @@
 import { type ClusterView, nameOf } from '../cluster-view';
-import { type Problem, problem, quote } from '../finding';
+import { problem, quote, type RuleResult } from '../finding';
 import { nearName } from '../near-names';
 import { hasNoClusterIp } from '../ports';
 import { variablesOf, wordsOf } from '../settings';
@@ -7,7 +7,7 @@ import { lineBreakMark } from '../snapshot';
 import { type ContainerInPod } from './container-in-pod';
 
 /** A Service `redis` gives its neighbours `REDIS_PORT=tcp://10.96.0.5:6379`, where programs expect a number. */
-export function serviceLinkProblem(line: string, subject: ContainerInPod, view: ClusterView): Problem | undefined {
+export function serviceLinkProblem(line: string, subject: ContainerInPod, view: ClusterView): RuleResult | undefined {
   const { workload, container } = subject;
   const ip = /tcp:\/\/([\d.]+):\d+/.exec(line)?.[1];
   const isAboutNumber = /\b(int|integer|number|NaN|Atoi|parse\w*)\b|NumberFormat|invalid (port|value)/i.test(line);
@@ -40,7 +40,7 @@ const refusedLogin =
 
 const credentialName = /PASS|PWD|TOKEN|AUTH|USER|SECRET|API_KEY/i;
 
-export function loginProblem(line: string, subject: ContainerInPod, view: ClusterView): Problem | undefined {
+export function loginProblem(line: string, subject: ContainerInPod, view: ClusterView): RuleResult | undefined {
   if (!refusedLogin.test(line)) return undefined;
   const { container, field } = subject;
   const sources = (container.env ?? []).flatMap(({ name, valueFrom }) => {
@@ -73,7 +73,7 @@ function findUnexpandedCredential(view: ClusterView, { workload, container }: Co
 }
 
 /** `echo password | base64` encodes a line break, too. */
-function lineBreakProblem({ workload, container, field }: ContainerInPod, view: ClusterView): Problem | undefined {
+function lineBreakProblem({ workload, container, field }: ContainerInPod, view: ClusterView): RuleResult | undefined {
   const dataOf = (name = '') => view.find('Secret', workload.namespace, name)?.data ?? {};
   const used = [
     ...(container.env ?? []).flatMap(({ valueFrom }) => valueFrom?.secretKeyRef ?? []),
@@ -97,7 +97,11 @@ const variableNames = [
   /\b(?!ERROR|FATAL)([A-Z][A-Z0-9]{2,})(?:: (?:parameter|unbound)| (?:is )?(?:not set|required)| must be set)/,
 ];
 
-export function missingVariableProblem(line: string, subject: ContainerInPod, view: ClusterView): Problem | undefined {
+export function missingVariableProblem(
+  line: string,
+  subject: ContainerInPod,
+  view: ClusterView,
+): RuleResult | undefined {
   const { container, field } = subject;
   const name = notSet.test(line) ? variableNames.map((pattern) => pattern.exec(line)?.[1]).find(Boolean) : undefined;
   if (name === undefined || /^ERR_|_NOT_FOUND$/.test(name) || undefinedInCode.test(line)) return undefined;
@@ -112,7 +116,11 @@ export function missingVariableProblem(line: string, subject: ContainerInPod, vi
 }
 
 /** A line that complains about a value, and names a variable or quotes its value. */
-export function invalidVariableProblem(line: string, subject: ContainerInPod, view: ClusterView): Problem | undefined {
+export function invalidVariableProblem(
+  line: string,
+  subject: ContainerInPod,
+  view: ClusterView,
+): RuleResult | undefined {
   if (
     !/invalid|illegal|not a valid|must be|unsupported|unknown|bad number|NumberFormat|cannot parse|could not convert/i.test(
       line,
@@ -133,7 +141,7 @@ export function unexpandedVariableProblem(
   view: ClusterView,
   subject: ContainerInPod,
   lines: readonly string[],
-): Problem | undefined {
+): RuleResult | undefined {
   const { container, field } = subject;
   const words = wordsOf(container);
   const isShell = /\b(ba|da|a)?sh$/.test(words[0] ?? '');

@@ -1,8 +1,8 @@
 import { parseQuantity, quantityToNumber } from '#machinery';
 import { isPodReady } from '#pods';
-import { type ObjectRef, refOf } from '../cause';
+import { type ObjectRef, refOf } from '../problem';
 import { type ClusterView } from '../cluster-view';
-import { type Context, type Finding, type Problem, problem } from '../finding';
+import { type Context, type Finding, problem, type RuleResult } from '../finding';
 import { rankOf } from '../root-causes';
 import { type Of } from '../snapshot';
 import { byAge, containersOf, isBatch, type Spec, type Workload } from '../workloads';
@@ -44,7 +44,7 @@ export function* workloadFindings(context: Context): Iterable<Finding> {
 /** Places a problem whose field is relative to the pod spec. A problem that names another object stays there. */
 export function inWorkload(
   { ref, specField }: Workload,
-  found: Problem & Partial<Finding>,
+  found: RuleResult & Partial<Finding>,
   pods: readonly ObjectRef[] = [],
 ): Finding {
   const affected = [...(found.affected ?? []), ref, ...pods];
@@ -93,7 +93,7 @@ function templateFindings(context: Context, workload: Workload): Finding[] {
   return [...missing, ...mistakes.map((found) => inWorkload(workload, found, waiting))];
 }
 
-function* memoryMistakes(spec: Spec): Iterable<Problem> {
+function* memoryMistakes(spec: Spec): Iterable<RuleResult> {
   for (const { container, field } of containersOf(spec)) {
     const amount = container.resources?.limits?.['memory'];
     const bytes = amount === undefined ? 0 : quantityToNumber(parseQuantity(amount));
@@ -110,7 +110,7 @@ function isReplaced({ ref }: Workload, pod: Of<'Pod'>): boolean {
   return pod.status?.phase === 'Failed' && ['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet'].includes(ref.kind);
 }
 
-function isHistory(view: ClusterView, pod: Of<'Pod'>, { id }: Problem): boolean {
+function isHistory(view: ClusterView, pod: Of<'Pod'>, { id }: RuleResult): boolean {
   const changes = (pod.status?.conditions ?? []).map(({ lastTransitionTime }) => lastTransitionTime);
   const isOld = [pod.metadata?.creationTimestamp, ...changes].every(
     (time) => !time || view.isOlderThan(time, replacedSeconds),
@@ -121,13 +121,13 @@ function isHistory(view: ClusterView, pod: Of<'Pod'>, { id }: Problem): boolean 
 /** Replicas are at different points of one failure, so each container gets only the problem that explains most. */
 function podFindings(context: Context, workload: Workload): Finding[] {
   const isWorthReporting = isBatch(workload) ? batchFilter(workload) : () => true;
-  const best = new Map<string, { found: Problem; pods: ObjectRef[] }>();
+  const best = new Map<string, { found: RuleResult; pods: ObjectRef[] }>();
   for (const pod of workload.pods.toSorted(byAge).reverse()) {
     if (pod.metadata?.deletionTimestamp !== undefined) continue;
     for (const [container, own] of podProblems(context, workload, pod)) {
       if (!isWorthReporting(pod, own) || (isReplaced(workload, pod) && isHistory(context.view, pod, own))) continue;
       const blocked = own.isOnlySymptom ? undefined : blockedRolloutProblem(workload, pod);
-      const found: Problem = blocked
+      const found: RuleResult = blocked
         ? { ...blocked, evidence: own.evidence }
         : isReplaced(workload, pod)
           ? { ...own, severity: 'warning' }
@@ -143,13 +143,13 @@ function podFindings(context: Context, workload: Workload): Finding[] {
 }
 
 /** Whatever a log shows says more than the bare exit code of another replica. */
-function rankAmongReplicas(found: Problem): number {
+function rankAmongReplicas(found: RuleResult): number {
   const hasLog = found.evidence?.some(({ source }) => source === 'log');
   return hasLog ? Math.min(rankOf(found), rankOf({ id: 'container-crashes' })) : rankOf(found);
 }
 
 /** Only one replica's log is read, so more evidence decides between equal causes. */
-function explainsMore(a: Problem, b: Problem): boolean {
+function explainsMore(a: RuleResult, b: RuleResult): boolean {
   const bySeverity = Number(b.severity === 'warning') - Number(a.severity === 'warning');
   return (
     (bySeverity ||

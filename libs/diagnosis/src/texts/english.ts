@@ -23,6 +23,7 @@ export const englishCauses = {
   'node-not-ready': {
     summary: 'The node is not ready. Its pods may not work, and it gets no new ones.',
     nextStep: 'Check that the machine, its kubelet and its container runtime run, and reach the API server.',
+    steps: ['delete-node'],
   },
   'pod-range-used-up': {
     summary: "The node is not ready, because the cluster's address range for pods has no block left for it.",
@@ -78,7 +79,8 @@ export const englishCauses = {
   },
   'service-account-missing': {
     summary: 'ServiceAccount "{name}" does not exist, so no pod can be created.',
-    nextStep: 'Correct serviceAccountName, or run: kubectl create serviceaccount {name} -n {namespace}',
+    nextStep: 'Correct serviceAccountName, or create the ServiceAccount.',
+    steps: ['create-service-account'],
   },
   'claim-missing': {
     summary: 'PersistentVolumeClaim "{name}" does not exist.',
@@ -108,12 +110,13 @@ export const englishCauses = {
   },
   'limit-range-violated': {
     summary: 'Pods cannot be created: their resources are outside the LimitRange of the namespace.',
-    nextStep: 'Change the requests and limits to fit: kubectl describe limitrange -n {namespace}',
+    nextStep: 'Change the requests and limits to fit.',
+    steps: ['describe-limit-ranges'],
   },
   'default-limit-too-low': {
     summary: 'Pods cannot be created: they request more {resource} than the limit of {limit} that they get by default.',
-    nextStep:
-      'Set a limit for {resource} in the container, or raise the default: kubectl describe limitrange -n {namespace}',
+    nextStep: 'Set a limit for {resource} in the container, or raise the default.',
+    steps: ['describe-limit-ranges'],
   },
   'pod-security-violated': {
     summary: 'Pods cannot be created: they violate the Pod Security level "{level}".',
@@ -139,7 +142,8 @@ export const englishCauses = {
   // Storage
   'storage-class-missing': {
     summary: 'StorageClass "{name}" does not exist, so the claim stays Pending.',
-    nextStep: 'Create the class, or recreate the claim with a class from: kubectl get storageclass',
+    nextStep: 'Create the class, or recreate the claim with a class that exists.',
+    steps: ['list-storage-classes'],
   },
   'default-storage-class-missing': {
     summary: 'The claim names no StorageClass, and the cluster has no default.',
@@ -156,13 +160,12 @@ export const englishCauses = {
   },
   'replicated-volume-problem': {
     summary: 'The replicated volume has a problem: {problem}.',
-    nextStep: 'You or an administrator can {step}.',
+    nextStep: 'Its condition advises: {step}',
   },
   'claim-beyond-size': {
     summary:
       'The claim holds more than its size. While its disk is nearly full, the pods that write to it are stopped.',
-    nextStep:
-      'Raise its size with kubectl edit pvc {name} -n {namespace}, or delete files. A pod without a controller can still mount it.',
+    nextStep: "Raise the claim's storage request, or delete files. A pod without a controller can still mount it.",
   },
   'claim-fills-disk': {
     summary: 'The claim has filled the disk of its node, so the pods that write to it are stopped.',
@@ -174,7 +177,8 @@ export const englishCauses = {
   },
   'claim-superseded': {
     summary: 'The cluster was recovered to an earlier time, and the claim has had other data since then.',
-    nextStep: 'An administrator chooses its data with the command nestor volume adopt that nestor status prints.',
+    nextStep: 'An administrator chooses its data. A machine that is down may have later data, so bring it back first.',
+    steps: ['adopt-volume'],
   },
   'volume-snapshot-fails': {
     summary: 'The VolumeSnapshot is not ready, so no claim can be restored from it.',
@@ -199,8 +203,7 @@ export const englishCauses = {
   },
   'needs-kubelet': {
     summary: 'The pod needs {path}, which only a node with a kubelet and a CRI runtime serves.',
-    nextStep:
-      'Run it on a worker that has joined with nestor node join --kubelet, or turn off the feature that uses the path.',
+    nextStep: 'Run it on a worker that has joined with the flag --kubelet, or turn off the feature that uses the path.',
   },
   'needs-docker': {
     summary: 'The pod needs {path}, but its node does not run pods with Docker.',
@@ -247,16 +250,19 @@ export const englishCauses = {
   },
   'node-selector-unmatched': {
     summary: 'No node matches the node selector or node affinity of the pod ({selector}).',
-    nextStep: 'Correct it, or label a node: kubectl get nodes --show-labels',
+    nextStep: 'Correct it, or label a node.',
+    steps: ['list-node-labels'],
   },
   'nodes-cordoned': {
     summary: 'The pod cannot be scheduled: the nodes that would fit are cordoned.',
-    nextStep: 'Run kubectl uncordon for a node.',
+    nextStep: 'Uncordon a node when its maintenance has ended.',
+    steps: ['uncordon-node'],
   },
   'nodes-refuse-pods': {
     summary:
       'The pod cannot be scheduled: the nodes are short of disk space or memory, down, or reserved for other pods.',
-    nextStep: 'Ask an administrator to run nestor why --all-namespaces, which names the cause.',
+    nextStep: 'An administrator can see why the nodes refuse pods.',
+    steps: ['diagnose-cluster'],
   },
   'taint-not-tolerated': {
     summary: 'The pod cannot be scheduled: it does not tolerate the taint {taint}.',
@@ -284,7 +290,7 @@ export const englishCauses = {
   },
   'storage-capacity-lacking': {
     summary: 'No node reports enough free storage for the claims of the pod.',
-    nextStep: 'Request less, or check that the CSI driver runs: kubectl get csistoragecapacities -A',
+    nextStep: 'Request less, or check that the CSI driver runs and publishes CSIStorageCapacity objects.',
   },
   'scheduler-absent': {
     summary: 'Scheduler "{name}" has not looked at the pod.',
@@ -307,11 +313,11 @@ export const englishCauses = {
   },
   'pull-secret-missing': {
     summary: 'Image "{image}" cannot be pulled, and pull Secret "{name}" does not exist.',
-    nextStep: 'Create it in namespace {namespace} with kubectl create secret docker-registry, or correct the name.',
+    nextStep: 'Create it in namespace {namespace} as a Secret of the type docker-registry, or correct the name.',
   },
   'pull-secret-wrong-type': {
     summary: 'Image "{image}" cannot be pulled, and Secret "{name}" is not a registry credential.',
-    nextStep: 'Recreate it with kubectl create secret docker-registry.',
+    nextStep: 'Recreate it as a Secret of the type docker-registry.',
   },
   'pull-secret-unused': {
     summary: 'Image "{image}" cannot be pulled: its registry asks for a login, and the pod has no imagePullSecrets.',
@@ -328,11 +334,12 @@ export const englishCauses = {
   'image-unauthorized': {
     summary: 'Image "{image}" cannot be pulled: it is private or does not exist.',
     nextStep:
-      'Check its name, and the credentials in imagePullSecrets. Without a registry, bring it to this namespace with nestor image load.',
+      'Check its name, and the credentials in imagePullSecrets. Without a registry, upload the image to this namespace.',
   },
   'image-upload-unavailable': {
     summary: 'The uploaded image "{image}" cannot be fetched from the servers.',
-    nextStep: 'Run nestor status on a server. If the image is lost, upload it again, and restart the workload.',
+    nextStep: 'Start the server that has the image. If the image is lost, upload it again, and restart the workload.',
+    steps: ['diagnose-cluster'],
   },
   'image-rate-limited': {
     summary: 'Image "{image}" cannot be pulled: the registry limits the rate of pulls.',
@@ -377,7 +384,8 @@ export const englishCauses = {
   // Services
   'selector-matches-nothing': {
     summary: 'The selector {selector} of the Service matches no pod, so it has no endpoints.',
-    nextStep: 'Make it match the labels of the pod template: kubectl get pods -n {namespace} --show-labels',
+    nextStep: 'Make it match the labels of the pod template.',
+    steps: ['list-pod-labels'],
   },
   'selector-of-other-workload': {
     summary: 'The Service selects {selected}, which lacks its targetPort. It seems to be meant for {intended}.',
@@ -479,7 +487,8 @@ export const englishCauses = {
   },
   'ingress-class-missing': {
     summary: 'IngressClass "{name}" does not exist, so no controller serves the Ingress.',
-    nextStep: 'Install its controller, or use a class from: kubectl get ingressclass',
+    nextStep: 'Install its controller, or use a class that exists.',
+    steps: ['list-ingress-classes'],
   },
   'default-ingress-class-missing': {
     summary: 'The Ingress names no class, and the cluster has no default.',
@@ -491,7 +500,7 @@ export const englishCauses = {
   },
   'host-shared': {
     summary: 'An Ingress of another namespace serves the same host, and can get its requests.',
-    nextStep: 'Unless that is intended, remove one of them. nestor team add reserves a domain for one team.',
+    nextStep: 'Unless that is intended, remove one of them. An administrator can reserve a domain for one team.',
   },
   'backend-protocol-wrong': {
     summary: 'The Ingress sends {used} to Service "{name}", whose pods speak {needed}.',
@@ -534,11 +543,11 @@ export const englishCauses = {
   },
   'tls-secret-missing': {
     summary: 'TLS Secret "{name}" does not exist.',
-    nextStep: 'Create it in namespace {namespace} with kubectl create secret tls, or check its issuer.',
+    nextStep: 'Create it in namespace {namespace} as a Secret of the type tls, or check its issuer.',
   },
   'certificate-invalid': {
     summary: 'Secret "{name}" has no valid certificate in tls.crt.',
-    nextStep: 'Recreate it from PEM files with kubectl create secret tls.',
+    nextStep: 'Recreate it from PEM files, as a Secret of the type tls.',
   },
   'certificate-expired': {
     summary: 'The certificate in Secret "{name}" expired on {date}.',
@@ -554,7 +563,7 @@ export const englishCauses = {
   },
   'gateway-class-missing': {
     summary: 'GatewayClass "{name}" does not exist, so no controller serves the Gateway.',
-    nextStep: 'Install its controller, or use a class from: kubectl get gatewayclass',
+    nextStep: 'Install its controller, or use a GatewayClass that exists.',
   },
   'route-not-accepted': {
     summary: 'Gateway "{name}" does not accept the route ({reason}).',
@@ -979,24 +988,27 @@ export const englishCauses = {
   },
   'rollout-paused': {
     summary: 'The Deployment is paused, so its changes are not rolled out.',
-    nextStep: 'Run: kubectl rollout resume deployment/{name} -n {namespace}',
+    nextStep: 'Resume it when its changes are complete.',
+    steps: ['resume-rollout'],
   },
   'statefulset-rollout-blocked': {
     summary: 'The StatefulSet has a new template, but waits for broken pod "{pod}" of the old one.',
-    nextStep: 'Run: kubectl delete pod {pod} -n {namespace}',
+    nextStep: 'Delete that pod. The StatefulSet creates it again from the new template.',
+    steps: ['delete-pod'],
   },
   'statefulset-pod-stranded': {
     summary: 'The StatefulSet does not replace pod "{pod}", because the lost node {node} may still run it.',
-    nextStep:
-      'Start the machine. Or make sure that it is off, and run: kubectl delete pod {pod} -n {namespace} --force',
+    nextStep: 'Start the machine, or make sure that it is off.',
+    steps: ['force-delete-pod'],
   },
   'rollout-stuck': {
     summary: 'The rollout has exceeded its progress deadline.',
-    nextStep: 'Check its pods, or go back: kubectl rollout undo deployment/{name} -n {namespace}',
+    nextStep: 'Check its pods, or go back.',
+    steps: ['undo-rollout'],
   },
   'resource-not-ready': {
     summary: 'The controller of the {kind} reports that it is not ready.',
-    nextStep: 'Read its status and events with kubectl describe, and the log of its controller.',
+    nextStep: 'Read its status, its events and the log of its controller.',
   },
   'budget-blocks-drain': {
     summary: 'The PodDisruptionBudget allows no eviction, so node {node} cannot be drained.',
@@ -1021,6 +1033,7 @@ export const englishCauses = {
   },
   'replicas-share-machine': {
     summary: 'All {count} replicas run on {node}, so a failure of that machine stops them all.',
-    nextStep: 'Replace some of them with pods on other machines: nestor spread {workload} -n {namespace}',
+    nextStep: 'Replace some of them with pods on other machines.',
+    steps: ['spread-replicas'],
   },
 } as const;

@@ -1,15 +1,18 @@
 import { type ObjectClient } from '#client';
 import {
-  type Cause,
   causesOf,
   type ConnectionTrace,
   diagnose,
   findCrowdingNotes,
   formatRef,
   type Hop,
+  isOutage,
   likelyName,
+  mergeProblems,
   neededResources,
   type ObjectRef,
+  type Problem,
+  refKey,
   refOf,
   type Snapshot,
   traceConnection,
@@ -22,15 +25,16 @@ import {
   type GatherOptions,
   type Inspector,
   investigate,
+  type ReadProblems,
 } from '#diagnosis/gather';
 import { controllerOf, type DeepReadonly, ignoring, type KubernetesObject, UserError } from '#machinery';
 import { type Target, TargetResolver } from './targets';
 
 /** What `nestor why` prints, also as JSON. */
 export interface Report extends Coverage {
-  readonly causes: readonly Cause[];
+  readonly causes: readonly Problem[];
   /** Risks for workloads that work now. They do not change the exit code. */
-  readonly notes?: readonly Cause[];
+  readonly notes?: readonly Problem[];
   /** For a URL: the objects that serve it. */
   readonly route?: readonly ObjectRef[];
   readonly hops?: readonly Hop[];
@@ -46,6 +50,15 @@ export interface Scope {
   readonly home: string;
 }
 
+/** What an inquiry uses besides the objects of the API. */
+export interface Sources {
+  /** Default: no pod is inspected. */
+  readonly inspector?: Inspector;
+  readonly inspectionMs?: number;
+  /** From `readClusterProblems`. It takes seconds while a machine is down, so the caller starts it early. */
+  readonly clusterProblems?: Promise<ReadProblems>;
+}
+
 const podOwners = new Set(['Pod', 'Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet', 'Job', 'CronJob']);
 
 /** The four questions of `nestor why`, asked with the rights of a client. */
@@ -55,8 +68,7 @@ export class Inquiry {
   constructor(
     private readonly client: ObjectClient,
     private readonly scope: Scope,
-    private readonly inspector?: Inspector,
-    private readonly inspectionMs?: number,
+    private readonly sources: Sources = {},
   ) {
     this.targets = new TargetResolver(client, scope.namespace ?? scope.home);
   }
@@ -65,11 +77,10 @@ export class Inquiry {
     const { namespace: name } = this.scope;
     const snapshot = await this.read(name === undefined ? undefined : [name]);
     const { causes, ...coverage } = await this.analyze(snapshot, (known) => ({ causes: diagnose(known) }));
-    return {
-      causes: name === undefined ? causes : causesOf(causes, { kind: 'Namespace', name }),
-      notes: findCrowdingNotes(snapshot),
-      ...coverage,
-    };
+    const isRelevant = (cause: Problem): boolean =>
+      name === undefined || causesOf([cause], { kind: 'Namespace', name }).length > 0;
+    const report = { causes: causes.filter(isRelevant), notes: findCrowdingNotes(snapshot), ...coverage };
+    return this.addClusterProblems(report, isRelevant);
   }
 
   async url(url: URL): Promise<Report> {
@@ -85,7 +96,7 @@ export class Inquiry {
         `nothing that you can read serves ${url.href}; name its namespace with -n: ${hidden.message}`,
       );
     }
-    return trace;
+    return this.addClusterProblems(trace, () => false);
   }
 
   async objects(names: readonly string[]): Promise<Report> {
@@ -99,8 +110,9 @@ export class Inquiry {
     const others = objects.filter(({ kind }) => !neededResources.some((resource) => resource.kind === kind));
     const whole = { ...snapshot, objects: [...snapshot.objects, ...others] };
     const { causes, ...coverage } = await this.analyze(whole, (known) => ({ causes: diagnose(known) }));
-    const isRelevant = (cause: Cause): boolean => objects.some((one) => causesOf([cause], subjectOf(one)).length > 0);
-    return { causes: causes.filter(isRelevant), notes: findCrowdingNotes(snapshot).filter(isRelevant), ...coverage };
+    const isRelevant = (cause: Problem): boolean => objects.some((one) => causesOf([cause], subjectOf(one)).length > 0);
+    const notes = findCrowdingNotes(snapshot).filter(isRelevant);
+    return this.addClusterProblems({ causes: causes.filter(isRelevant), notes, ...coverage }, isRelevant);
   }
 
   async connection(fromName: string, toName: string): Promise<Report> {
@@ -114,11 +126,24 @@ export class Inquiry {
     const namespaces = [from.namespace ?? '', to.namespace ?? ''];
     const snapshot = await this.read([...namespaces, 'kube-system']);
     const unread = snapshot.unread.filter(({ namespace }) => namespace === undefined || namespaces.includes(namespace));
-    return this.analyze({ ...snapshot, unread }, (known) => traceConnection(known, { from, to, port }));
+    const trace = await this.analyze({ ...snapshot, unread }, (known) => traceConnection(known, { from, to, port }));
+    return this.addClusterProblems(trace, () => false);
   }
 
   private analyze<T>(snapshot: Gathered, analysis: (known: Snapshot) => T): Promise<T & Coverage> {
-    return investigate(this.client, snapshot, analysis, this.inspector, this.inspectionMs);
+    return investigate(this.client, snapshot, analysis, this.sources.inspector, this.sources.inspectionMs);
+  }
+
+  /** Adds the outages, which may explain anything, and the other problems of the cluster that concern the question. */
+  private async addClusterProblems(report: Report, isRelevant: (problem: Problem) => boolean): Promise<Report> {
+    const { problems = [], unread = [] } = (await this.sources.clusterProblems) ?? {};
+    const relevant = problems.filter(
+      (problem) =>
+        isOutage(problem) ||
+        isRelevant(problem) ||
+        report.causes.some(({ object }) => refKey(object) === refKey(problem.object)),
+    );
+    return { ...report, causes: mergeProblems(relevant, report.causes), unread: [...report.unread, ...unread] };
   }
 
   /** @throws UserError if a namespace does not exist, or if the user may read no pods, so that "no problems" would mean nothing */

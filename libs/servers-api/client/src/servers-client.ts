@@ -19,6 +19,9 @@ const alwaysAsking: readonly Action['type'][] = ['volumes/rollback', 'volumes/pr
 /** A server of version 0.3.0 refuses a dry run of these. */
 const formerlyWithoutPlan: readonly Action['type'][] = ['volumes/delete-snapshot', 'volumes/accept-loss'];
 
+/** The cluster does not serve the servers' API. */
+export class NoServersError extends UserError {}
+
 /** Calls the servers' API with the credentials of a kubeconfig. All methods fail with a UserError. */
 export class ServersClient {
   constructor(private readonly access: ClusterAccess) {}
@@ -146,7 +149,7 @@ export class ServersClient {
     if (response.statusCode === 200) return response;
     const message = terminalLines(messageOfResponse(await text(response)));
     if (response.statusCode !== 404) throw new UserError(message);
-    throw new UserError(
+    throw new NoServersError(
       `${this.access.server} is not a cluster of nestor server, or has an older version; run this command on one of its machines`,
     );
   }

@@ -1,8 +1,8 @@
-import { type Problem } from '#servers-api';
+import { type ProblemText } from '#servers-api';
 import { body, json, type OperationGroup } from './operation';
 
 /** A problem that the receiver has been told about. Times are in milliseconds since the epoch. */
-export interface Alert extends Problem {
+export interface Alert extends ProblemText {
   readonly since: number;
   readonly isResolved: boolean;
   /** Of two records with the same ID, the later one counts. */

@@ -1,5 +1,6 @@
+import { type Problem } from '#diagnosis';
 import { type Action, type BackupList, type Caller, parseAction, type ServerList, type VolumeList } from '#servers-api';
-import { body, bytes, json, type OperationGroup } from './operation';
+import { body, bytes, json, noBody, type OperationGroup } from './operation';
 
 export type ActionRequest = Action & Caller;
 
@@ -31,6 +32,15 @@ export const remote = {
     callers: 'administrators',
     request: caller,
     response: json<ServerList>(),
+  },
+  problems: {
+    path: 'remote/problems',
+    description: 'Lists the problems of the cluster, without measuring disks.',
+    since: '0.4.0',
+    servedBy: ['server'],
+    callers: 'administrators',
+    request: noBody,
+    response: json<readonly Problem[]>(),
   },
   backups: {
     path: 'remote/backups',

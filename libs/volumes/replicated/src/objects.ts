@@ -209,3 +209,8 @@ export const replicatedVolumes = declareCustomResource<ReplicatedVolume>(apiVers
   namespaced: false,
 });
 export const volumePools = declareCustomResource<VolumePool>(apiVersion, 'VolumePool', { namespaced: false });
+
+/** How commands name the volume: by its claim, or by its own name if it has none. */
+export function volumeArgument({ metadata, spec }: ReplicatedVolume): string {
+  return spec.isReleased ? metadata.name : spec.claim;
+}

@@ -1,10 +1,10 @@
-import type { Cause } from '#diagnosis';
+import type { Problem } from '#diagnosis';
 import { useDashboardApi } from '../dashboard-api';
 import { useLanguage } from '../i18n';
 import { usePolled } from '../use-polled';
 
 /** `affected` has the first objects only. */
-export type ShownCause = Cause & { affectedCount: number };
+export type ShownCause = Problem & { affectedCount: number };
 
 export interface CauseList {
   items: readonly ShownCause[];

@@ -12,6 +12,8 @@ import { type PathRoute } from '../../core/request/path-route';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { CLOCK, CONFIG, STORE } from '../../core/tokens';
 import { Aggregator } from '../../extensions/aggregation/aggregator';
+import { ProblemFinder } from '../../extensions/problems/problem-finder';
+import { problemsRoute } from '../../extensions/problems/problems-route';
 import { DashboardProxy } from '../../extensions/proxy/dashboard-proxy';
 import { ChangeLog } from '../../storage/changes/change-log';
 import { changesRoute } from '../../storage/changes/changes-route';
@@ -36,6 +38,7 @@ export class PathHandler {
     changes: ChangeLog,
     tokenKeys: ServiceAccountKeys,
     dashboard: DashboardProxy,
+    problems: ProblemFinder,
     @Inject(AUTHORIZER) authorizer: Authorizer,
     @Inject(CONFIG) config: GatewayConfig,
     @Inject(STORE) store: KeyValueStore,
@@ -65,6 +68,7 @@ export class PathHandler {
       metrics.route(shared && (() => shared.renderMetrics())),
       changesRoute(changes),
       dashboard.route,
+      problemsRoute(problems, authorizer, clock),
       ...(bus === undefined
         ? []
         : [busCredentialsRoute({ ...bus, groupsOf, authorizer, table, roles: config.roles, clock })]),

@@ -1,11 +1,14 @@
 import { Injectable } from '@nestjs/common';
+import { problemsPath } from '#diagnosis';
 import { type Attributes, type Authorizer, type Verdict } from './attributes';
 import { NodeAuthorizer } from './node/node-authorizer';
 import { RbacAuthorizer } from './rbac-authorizer';
 import { TeamAuthorizer } from './team-authorizer';
 
-/** Path at which components request NATS credentials. Everybody may call it, since its handler checks the user. */
+/** Path at which components request NATS credentials. */
 export const busCredentialsPath = '/nestor/v1/bus-credentials';
+/** Everybody may call these paths, since their handlers check the user. */
+const selfCheckingPaths = [busCredentialsPath, problemsPath];
 
 /**
  * Asks the authorizers in order; the first that allows decides. A denial has the reasons of all of them, as upstream's
@@ -20,7 +23,8 @@ export class UnionAuthorizer implements Authorizer {
   }
 
   authorize(attributes: Attributes): Verdict {
-    if (!attributes.isResourceRequest && attributes.path === busCredentialsPath) return { allowed: true, reason: '' };
+    if (!attributes.isResourceRequest && selfCheckingPaths.includes(attributes.path))
+      return { allowed: true, reason: '' };
     const reasons: string[] = [];
     for (const authorizer of this.authorizers) {
       const verdict = authorizer.authorize(attributes);

@@ -1,7 +1,15 @@
 import { Readable } from 'node:stream';
 import { buffer, json } from 'node:stream/consumers';
 import { Inject, Injectable } from '@nestjs/common';
-import { badRequest, genericServerResponse, serviceUnavailable, tooManyRequests } from '#machinery';
+import { createProblem, machineRef, type Problem, quote } from '#diagnosis';
+import {
+  badRequest,
+  errorMessage,
+  genericServerResponse,
+  scaleTimeout,
+  serviceUnavailable,
+  tooManyRequests,
+} from '#machinery';
 import { type Action, type Caller, parseAction, serversApi } from '#servers-api';
 import { type OperationContract, operations } from '#servers-api/operations';
 import { attributesOf, type Authorizer, AUTHORIZER } from '../../auth/authz/attributes';
@@ -17,6 +25,8 @@ import { forward } from '../proxy/forward';
 
 /** The supervisor has few connections. Teams together cannot take those of the users with cluster-wide rights. */
 const maxPending = { forClusterWide: 32, forNamespace: 8, forAllNamespaces: 48 };
+/** A supervisor needs up to 15 s while other machines are down. */
+const PROBLEMS_MS = scaleTimeout(25_000);
 
 /** Passes the authorized requests of the servers' API to this server's supervisor. */
 @Injectable()
@@ -48,6 +58,22 @@ export class ServersHandler {
       return { type: 'raw', status: 200, headers: { 'content-type': 'application/json' }, body };
     } finally {
       this.pending.delete(caller);
+    }
+  }
+
+  /** Asks this server's supervisor, whose silence is a problem too. */
+  async readProblems(): Promise<readonly Problem[]> {
+    const signal = AbortSignal.timeout(PROBLEMS_MS);
+    try {
+      return (await json(await this.ask(operations.remote.problems, {}, { signal }))) as Problem[];
+    } catch (error) {
+      const machine = this.config.supervisors?.name ?? '';
+      const reason = signal.aborted
+        ? `its supervisor has not responded in ${PROBLEMS_MS / 1000} s`
+        : errorMessage(error);
+      return [
+        createProblem('server-unreachable', machineRef(machine), { machine }, { evidence: quote('error', reason) }),
+      ];
     }
   }
 
@@ -86,7 +112,7 @@ export class ServersHandler {
   private async ask<Request>(
     operation: OperationContract<Request>,
     message: NoInfer<Request>,
-    { signal }: ApiRequest,
+    { signal }: Pick<ApiRequest, 'signal'>,
   ): Promise<Readable> {
     const headers = { 'transfer-encoding': 'chunked' };
     const wire = { headers, query: '', remoteAddress: undefined, body: Readable.from([JSON.stringify(message)]) };

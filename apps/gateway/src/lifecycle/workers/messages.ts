@@ -5,6 +5,9 @@ import { type Credentials, type PlainConfig } from './plain-config';
 /** The metrics of a registry as plain data. */
 export type PlainMetrics = Awaited<ReturnType<Registry['getMetricsAsJSON']>>;
 
+/** What a worker asks its parent for: the metrics of all processes as text, or the problems of the cluster as JSON. */
+export type Question = 'metrics' | 'problems';
+
 /** From the gateway that listens to a worker. A connection is sent with the message `connection`. */
 export type ToWorker =
   | { readonly type: 'start'; readonly config: PlainConfig; readonly logLevel: string }
@@ -12,8 +15,7 @@ export type ToWorker =
   | { readonly type: 'connection'; readonly id: number }
   /** Asks for the worker's own metrics. */
   | { readonly type: 'metrics' }
-  /** Answers `allMetrics`. */
-  | { readonly type: 'text'; readonly text: string }
+  | { readonly type: 'answer'; readonly question: Question; readonly text: string }
   | { readonly type: 'store'; readonly messages: unknown };
 
 export type FromWorker =
@@ -23,8 +25,7 @@ export type FromWorker =
   /** A connection has ended. */
   | { readonly type: 'closed' }
   | { readonly type: 'metrics'; readonly metrics: readonly PlainMetrics[] }
-  /** Asks for the metrics of all processes. */
-  | { readonly type: 'allMetrics' }
+  | { readonly type: 'question'; readonly question: Question }
   | { readonly type: 'store'; readonly messages: unknown };
 
 /** The end of a worker's channel in either process. */

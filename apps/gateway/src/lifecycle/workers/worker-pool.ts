@@ -4,11 +4,13 @@ import { join } from 'node:path';
 import { type EventLoopUtilization, performance } from 'node:perf_hooks';
 import { AggregatorRegistry, Gauge, Registry } from 'prom-client';
 import { type Clock, type Timer } from '#machinery';
+import { type Problem } from '#diagnosis';
 import { SettingsError } from '#process';
 import { type KeyValueStore } from '#store';
 import { type Logger, processMetrics, renderMetrics } from '#telemetry';
 import { type GatewayConfig, type OpenConnections, type SharedServing } from '../../config';
 import { Demand } from './demand';
+import { type Question } from './messages';
 import { credentialsOf, toPlainConfig } from './plain-config';
 import { SharedPort } from './shared-port';
 import { Worker } from './worker';
@@ -51,6 +53,7 @@ class WorkerPool implements SharedServing {
   private readonly timers: { cancel(): void }[] = [];
   /** Metrics of the gateway in this process. */
   private own = new Registry();
+  private findOwnProblems = (): Promise<readonly Problem[]> => Promise.resolve([]);
   private connections: OpenConnections | undefined;
   private readonly poolMetrics = new Registry();
 
@@ -81,9 +84,10 @@ class WorkerPool implements SharedServing {
   }
 
   /** `port` is where the gateway listens, and `own` has the metrics of the gateway in this process. */
-  start(port: number, own: Registry): void {
+  start(port: number, own: Registry, findOwnProblems: () => Promise<readonly Problem[]>): void {
     const { workers } = this.config;
     this.own = own;
+    this.findOwnProblems = findOwnProblems;
     if (workers === 'auto') this.followDemand(port);
     else for (let count = 0; count < (workers ?? 0); count++) this.addWorker(port);
     this.repeat(renewalMs, () => {
@@ -106,6 +110,10 @@ class WorkerPool implements SharedServing {
     for (const metric of ownMetrics.flat()) if (metric.aggregator === 'omit') metric.aggregator = 'first';
     const others = await Promise.all(this.workers.map((worker) => worker.metrics()));
     return AggregatorRegistry.aggregate([...ownMetrics, ...others.flat()]).metrics();
+  }
+
+  private async answer(question: Question): Promise<string> {
+    return question === 'metrics' ? this.renderMetrics() : JSON.stringify(await this.findOwnProblems());
   }
 
   async stop(): Promise<void> {
@@ -148,7 +156,8 @@ class WorkerPool implements SharedServing {
       clock,
       logger,
       onReady: () => this.share(),
-      onMetricsRequest: (asking) => void this.renderMetrics().then((text) => asking.send({ type: 'text', text })),
+      onQuestion: (asking, question) =>
+        void this.answer(question).then((text) => asking.send({ type: 'answer', question, text })),
     });
     this.workers.push(worker);
     this.port.add(worker);

@@ -39,7 +39,7 @@ describe('Worker', () => {
         clock,
         logger,
         onReady: () => void worker.stop().then(resolve),
-        onMetricsRequest: () => undefined,
+        onQuestion: () => undefined,
       });
       worker.start();
     });
@@ -62,7 +62,7 @@ describe('Worker', () => {
       clock,
       logger: silentLogger(),
       onReady,
-      onMetricsRequest: () => undefined,
+      onQuestion: () => undefined,
     });
     worker.start();
     await ready;
@@ -104,7 +104,7 @@ describe('Worker', () => {
           clock: systemClock,
           logger: silentLogger(),
           onReady: () => void worker.stop().then(onReady),
-          onMetricsRequest: () => undefined,
+          onQuestion: () => undefined,
         });
         worker.start();
       });

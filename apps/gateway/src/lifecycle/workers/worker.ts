@@ -6,7 +6,7 @@ import { SupervisedProcess } from '#host';
 import { type KeyValueStore } from '#store';
 import { serveStore } from '#store/channel';
 import { type Logger } from '#telemetry';
-import { type FromWorker, type PlainMetrics, storeChannel, type ToWorker } from './messages';
+import { type FromWorker, type PlainMetrics, type Question, storeChannel, type ToWorker } from './messages';
 import { type Credentials, type PlainConfig } from './plain-config';
 import { type Taker } from './shared-port';
 
@@ -17,7 +17,7 @@ export interface WorkerOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly onReady: () => void;
-  readonly onMetricsRequest: (worker: Worker) => void;
+  readonly onQuestion: (worker: Worker, question: Question) => void;
 }
 
 /** Pause before a worker is started again. */
@@ -152,7 +152,7 @@ export class Worker implements Taker {
     } else if (message.type === 'closed') this.load--;
     else if (message.type === 'taken') this.closeInTransit(message.id);
     else if (message.type === 'metrics') this.resolveMetrics(message.metrics);
-    else if (message.type === 'allMetrics') this.options.onMetricsRequest(this);
+    else if (message.type === 'question') this.options.onQuestion(this, message.question);
   }
 
   /** Closes the copies that this process has. The connections stay open as long as the worker has them. */

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { posix } from 'node:path';
 import { type PersistentVolume, type PersistentVolumeClaim, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
+import { findVolumeProblems } from '#diagnosis';
 import {
   type DeepReadonly,
   errorMessage,
@@ -20,7 +21,6 @@ import { type ClusterVolume } from '#servers-api/operations';
 import { isVolumeOf, volumeAnnotations } from '#volumes';
 import {
   chooseYielding,
-  findVolumeProblems,
   newPersistentVolume,
   newReplicatedVolume,
   replicated,
@@ -352,7 +352,7 @@ export async function checkUnused(
   const users = pods.filter(({ spec }) => nodes.has(spec?.nodeName));
   const isReady = (node = ''): boolean => isConditionTrue(nodes.get(node)?.status, 'Ready');
   const object = (await listReplicatedVolumes(client)).find(({ metadata }) => metadata.name === volume?.name);
-  const isLost = object && findVolumeProblems(object, isReady, systemClock.now())[0]?.reason === 'PrimaryLost';
+  const isLost = object && findVolumeProblems(object, { isReady, now: systemClock.now() })[0]?.reason === 'PrimaryLost';
   const user = users
     .filter((pod) => !isPodTerminal(pod))
     .find(({ spec }) => object === undefined || (!isLost && isReady(spec?.nodeName)));

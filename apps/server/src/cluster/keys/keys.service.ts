@@ -2,10 +2,12 @@ import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import { type ProcessName } from '#cluster';
 import { delay, errorMessage, Semaphore, systemClock, UserError } from '#machinery';
 import { type CaRotation, readRotation, writeRotation } from '#pki';
-import { type RotationState, type StatusSection } from '#servers-api/operations';
+import { type RotationState } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { Lifetime } from '../../machine/lifetime';
 import { LocalServer, LOGGER } from '../../machine/local-server';
+import { describeFailure, type ModuleStatus } from '../../machine/module-status';
+import { type RepeatedTask } from '../../machine/repeated-task';
 import { ServerList } from '../../machine/server-list';
 import { ProcessGroup } from '../../machine/processes/process-group';
 import { objectionTo, stepOf } from './rotation-state';
@@ -23,7 +25,7 @@ const neverRestarted: readonly ProcessName[] = ['nats', 'node-agent', 'ingress']
 export class KeysService implements OnModuleInit {
   private readonly changes = new Semaphore(1);
   private readonly updates = new Semaphore(1);
-  private renewalProblem: string | undefined;
+  private renewal: RepeatedTask | undefined;
 
   constructor(
     private readonly local: LocalServer,
@@ -43,14 +45,24 @@ export class KeysService implements OnModuleInit {
         this.logger.error({ err: error }, 'cannot update the configuration'),
       );
     });
-    this.lifetime.track(this.renewUntilStopped());
+    this.renewal = this.lifetime.repeat({
+      name: 'certificate-renewal',
+      firstPauseMs: RENEWAL_CHECK_MS,
+      pauseMs: RENEWAL_CHECK_MS,
+      run: () => this.renew(),
+      isReportedByOwner: true,
+    });
   }
 
-  async status(): Promise<StatusSection> {
+  async status(): Promise<ModuleStatus> {
     const { phase = 'done' } = (await this.read()) ?? {};
     return {
       lines: phase === 'done' ? [] : [`CA rotation: in the phase ${phase}; nestor pki rotate-ca completes it`],
-      problems: this.renewalProblem === undefined ? [] : [`cannot renew the certificates: ${this.renewalProblem}`],
+      problems: describeFailure(
+        'server-certificates-not-renewed',
+        this.local.self.name,
+        this.renewal?.failure?.message,
+      ),
     };
   }
 
@@ -72,21 +84,9 @@ export class KeysService implements OnModuleInit {
     });
   }
 
-  private async renewUntilStopped(): Promise<void> {
-    const { signal } = this.lifetime;
-    const { logger } = this;
-    for (;;) {
-      await this.lifetime.pause(RENEWAL_CHECK_MS);
-      if (signal.aborted) return;
-      try {
-        const certificates = await this.refreshKeys();
-        if (certificates.length > 0) logger.info({ certificates }, 'certificates renewed');
-        this.renewalProblem = undefined;
-      } catch (error) {
-        logger.error({ err: error }, 'certificates not renewed, next attempt in an hour');
-        this.renewalProblem = errorMessage(error);
-      }
-    }
+  private async renew(): Promise<void> {
+    const certificates = await this.refreshKeys();
+    if (certificates.length > 0) this.logger.info({ certificates }, 'certificates renewed');
   }
 
   private async enterPhase(wanted: CaRotation): Promise<void> {

@@ -1,11 +1,12 @@
-import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { type ServerAddress } from '#cluster';
+import { createProblem, machineRef, type Problem } from '#diagnosis';
 import { scaleTimeout } from '#machinery';
-import { type Lineage, type StatusSection } from '#servers-api/operations';
-import { type Logger } from '#telemetry';
+import { type Lineage } from '#servers-api/operations';
 import { killComponents } from '../../machine/kill-components';
 import { Lifetime } from '../../machine/lifetime';
-import { LocalServer, LOGGER } from '../../machine/local-server';
+import { LocalServer } from '../../machine/local-server';
+import { type ModuleStatus } from '../../machine/module-status';
 import { ServerList } from '../../machine/server-list';
 import { ProcessGroup } from '../../machine/processes/process-group';
 import { compareRecoveries, exchangeLineage, readOwnLineage, yieldToNewer } from './lineage';
@@ -24,28 +25,26 @@ export class ServerFencing implements OnApplicationBootstrap {
     private readonly servers: ServerList,
     private readonly processes: ProcessGroup,
     private readonly lifetime: Lifetime,
-    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   onApplicationBootstrap(): void {
-    this.lifetime.track(this.follow());
+    this.lifetime.repeat({ name: 'recovery-check', pauseMs: () => this.choosePause(), run: () => this.exchange() });
   }
 
-  status(): StatusSection {
+  status(): ModuleStatus {
     const lines: string[] = [];
-    const problems: string[] = [];
+    const problems: Problem[] = [];
     const { self } = this.local;
-    for (const { name, address, recoveries, needsRepair, isLegacy } of this.responses) {
+    for (const { name, recoveries, needsRepair, isLegacy } of this.responses) {
       const order = compareRecoveries(recoveries, self.recoveries);
       if (needsRepair && !this.isCurrent(name)) {
         lines.push(`The former server ${name} has stood down; to rejoin, run nestor server repair on it`);
       } else if (order === 'diverged') {
         problems.push(
-          `${name} at ${address} was recovered separately, so there are two clusters. ` +
-            `To give up its changes, run nestor server repair --from ${self.address} on it`,
+          createProblem('server-diverged', machineRef(name), { machine: name, sourceAddress: self.address }),
         );
       } else if (isLegacy && order === 'older') {
-        problems.push(`${name} is too old to stand down; install this version on it, and run nestor server repair`);
+        problems.push(createProblem('server-too-old', machineRef(name), {}));
       }
     }
     return { lines, problems };
@@ -62,12 +61,9 @@ export class ServerFencing implements OnApplicationBootstrap {
     return readOwnLineage(this.local);
   }
 
-  private async follow(): Promise<void> {
-    while (!this.lifetime.signal.aborted) {
-      await this.exchange().catch((err: unknown) => this.logger.error({ err }, 'cannot check for a recovery'));
-      const responding = this.responses.filter(({ name }) => this.isCurrent(name)).length;
-      await this.lifetime.pause(responding < this.servers.current().length - 1 ? DEGRADED_MS : HEALTHY_MS);
-    }
+  private choosePause(): number {
+    const responding = this.responses.filter(({ name }) => this.isCurrent(name)).length;
+    return responding < this.servers.current().length - 1 ? DEGRADED_MS : HEALTHY_MS;
   }
 
   private async exchange(): Promise<void> {

@@ -1,12 +1,19 @@
-import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { asAdministrator, type Recovery } from '#cluster';
-import { type DeepReadonly, findCondition, formatTime, ignoring, objectKey, systemClock } from '#machinery';
-import { type Logger } from '#telemetry';
+import {
+  type DeepReadonly,
+  findCondition,
+  formatTime,
+  ignoring,
+  objectKey,
+  systemClock,
+  unlessAborted,
+} from '#machinery';
 import { volumePools } from '#volumes/replicated';
 import { Lifetime } from '../../machine/lifetime';
-import { LocalServer, LOGGER } from '../../machine/local-server';
+import { LocalServer } from '../../machine/local-server';
 import { ServerList } from '../../machine/server-list';
 
 const RETRY_MS = 250;
@@ -19,30 +26,30 @@ export class FormerServers implements OnApplicationBootstrap {
     private readonly local: LocalServer,
     private readonly servers: ServerList,
     private readonly lifetime: Lifetime,
-    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   onApplicationBootstrap(): void {
     const { self, config } = this.local;
     if (self.recoveries?.at(-1) === undefined && config.options.replicatedVolumes === undefined) return;
-    this.servers.onChange(() => void this.correct());
+    this.servers.onChange(() => this.correct());
     void this.servers.voting.then(() => this.correct());
   }
 
-  /** Retries until the API responds, or the supervisor stops. */
-  private async correct(): Promise<void> {
+  /** Retries until it has succeeded once. */
+  private correct(): void {
     const { directory, self } = this.local;
-    for (let attempt = 1; !this.lifetime.signal.aborted; attempt++) {
-      try {
-        const names = this.servers.current().map(({ name }) => name);
-        return await asAdministrator({ dataDir: directory.root }, (client) =>
+    let attempts = 0;
+    const run = async (): Promise<'done'> => {
+      attempts++;
+      const names = this.servers.current().map(({ name }) => name);
+      await unlessAborted(this.lifetime.signal, () =>
+        asAdministrator({ dataDir: directory.root }, (client) =>
           correctRecords(client, names, self.recoveries?.at(-1)),
-        );
-      } catch (error) {
-        this.logger[attempt === 30 ? 'warn' : 'debug']({ err: error }, 'cannot correct the records of former servers');
-        await this.lifetime.pause(Math.min(attempt * RETRY_MS, MAX_RETRY_MS));
-      }
-    }
+        ),
+      );
+      return 'done';
+    };
+    this.lifetime.repeat({ name: 'former-servers', pauseMs: () => Math.min(attempts * RETRY_MS, MAX_RETRY_MS), run });
   }
 }
 

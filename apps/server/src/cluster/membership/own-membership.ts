@@ -1,11 +1,12 @@
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { peerUrl } from '#cluster';
-import { delay, errorMessage, scaleTimeout, systemClock, UserError } from '#machinery';
-import { type StatusSection } from '#servers-api/operations';
+import { createProblem, formatProblemLine, machineRef, type Problem, quote } from '#diagnosis';
+import { errorMessage, scaleTimeout, unlessAborted, UserError } from '#machinery';
 import { type Logger } from '#telemetry';
-import { storeBackups } from '../../backups/take-backup';
+import { findLastStoreBackup } from '../../backups/store-backup.service';
 import { Lifetime } from '../../machine/lifetime';
 import { LocalServer, LOGGER, updateIdentity } from '../../machine/local-server';
+import { type ModuleStatus } from '../../machine/module-status';
 import { ServerList } from '../../machine/server-list';
 import { findStoreDamage } from '../../machine/store-files';
 import { ProcessGroup } from '../../machine/processes/process-group';
@@ -20,7 +21,9 @@ const components = ['dashboard', 'logs', 'ingress', 'node-agent', 'dns', 'contro
 /** Takes this server into and out of the store. */
 @Injectable()
 export class OwnMembership implements OnApplicationBootstrap {
-  private problem: string | undefined = 'its store member does not vote yet';
+  private state: 'learner' | 'voter' | 'removed' = 'learner';
+  /** Why the last attempt to become a voter has failed. */
+  private promotionError: string | undefined;
   private isStoreStopped = false;
 
   constructor(
@@ -34,43 +37,47 @@ export class OwnMembership implements OnApplicationBootstrap {
   ) {}
 
   onApplicationBootstrap(): void {
-    void this.follow().catch((error: unknown) => {
-      if (!this.lifetime.signal.aborted) throw error;
+    const { lifetime } = this;
+    lifetime.repeat({
+      name: 'membership',
+      firstPauseMs: PROMOTION_RETRY_MS,
+      pauseMs: () => (this.state === 'voter' || this.isStoreStopped ? REMOVAL_CHECK_MS : PROMOTION_RETRY_MS),
+      // A request to a store without a majority must not delay the stop.
+      run: () => unlessAborted(lifetime.signal, () => this.follow()),
     });
   }
 
-  status(): StatusSection {
+  async status(): Promise<ModuleStatus> {
     const { lines, problems } = this.fencing.status();
-    const damage = this.describeDamage();
-    if (damage === undefined) return { lines, problems: [this.problem ?? [], problems].flat() };
-    return { lines, problems: [damage.summary, ...problems], nextStep: damage.nextStep, isStoreDamaged: true };
+    const own = (await this.findDamage()) ?? this.findMembershipProblem();
+    return { lines, problems: own === undefined ? problems : [own, ...problems] };
   }
 
-  /** Makes this server's member a voter. Stops the processes if the others have removed it. Rejects when the supervisor stops. */
-  private async follow(): Promise<void> {
-    const { signal } = this.lifetime;
-    const { processes, logger } = this;
-    let isVoter = false;
-    for (;;) {
-      await delay(systemClock, isVoter || this.isStoreStopped ? REMOVAL_CHECK_MS : PROMOTION_RETRY_MS, signal);
-      try {
-        await this.stopStoreWhileDamaged();
-        await this.announceMove();
-        if (await this.isRemoved()) break;
-        isVoter ||= await this.promote();
-        if (isVoter) this.problem = undefined;
-        // From now on an empty folder must not become a new, empty cluster.
-        if (isVoter && !this.local.self.hasStore)
-          await updateIdentity(this.local, { hasStore: true, storeState: 'existing' });
-      } catch (error) {
-        if (!isVoter) this.problem = `its store member does not vote yet: ${errorMessage(error)}`;
-        else logger.warn({ err: error }, 'cannot check the membership of this server');
-      }
+  /** Makes this server's member a voter. Stops the processes if the others have removed it. */
+  private async follow(): Promise<'done' | undefined> {
+    try {
+      await this.stopStoreWhileDamaged();
+      await this.announceMove();
+      if (await this.isRemoved()) this.state = 'removed';
+      else if (this.state === 'learner' && (await this.promote())) this.state = 'voter';
+      // From now on an empty folder must not become a new, empty cluster.
+      if (this.state === 'voter' && !this.local.self.hasStore)
+        await updateIdentity(this.local, { hasStore: true, storeState: 'existing' });
+    } catch (error) {
+      if (this.state === 'voter') throw error;
+      this.promotionError = errorMessage(error);
     }
-    this.problem =
-      'this server was removed from the cluster; nestor server leave cleans its machine, and nestor server repair rejoins';
-    logger.error(this.problem);
-    for (const name of [...components, 'gateway', 'nats', 'store'] as const) await processes.remove(name);
+    if (this.state !== 'removed') return undefined;
+    this.logger.error(formatProblemLine(this.findMembershipProblem()!));
+    for (const name of [...components, 'gateway', 'nats', 'store'] as const) await this.processes.remove(name);
+    return 'done';
+  }
+
+  private findMembershipProblem(): Problem | undefined {
+    const { name } = this.local.self;
+    if (this.state === 'voter') return undefined;
+    if (this.state === 'removed') return createProblem('server-removed', machineRef(name), { repairedServer: name });
+    return createProblem('server-not-voting', machineRef(name), {}, { evidence: quote('error', this.promotionError) });
   }
 
   /** Takes the node and the store member out of the cluster. The supervisor keeps running. */
@@ -95,25 +102,26 @@ export class OwnMembership implements OnApplicationBootstrap {
     await processes.remove('store');
   }
 
-  private describeDamage(): { summary: string; nextStep: string } | undefined {
+  private async findDamage(): Promise<Problem | undefined> {
     const damage = findStoreDamage(this.local.directory);
     if (damage === undefined) return undefined;
-    const nextStep =
+    const { name } = this.local.self;
+    const params =
       this.servers.current().length > 1
-        ? 'run nestor server repair on it'
-        : `run nestor server recover --from-backup, with the newest backup in ${storeBackups(this.local).urlOf('')} or at backupLocation`;
-    return { summary: `its store is damaged: ${damage}`, nextStep };
+        ? { repairedServer: name }
+        : { backupHolder: name, storeBackup: (await findLastStoreBackup(this.local, this.logger))?.url ?? '<backup>' };
+    return createProblem('store-damaged', machineRef(name), params, { evidence: quote('error', damage) });
   }
 
   /** Restarts cannot help a damaged store. The other processes go on with the members of the other servers. */
   private async stopStoreWhileDamaged(): Promise<void> {
-    const problem = this.describeDamage();
+    const problem = await this.findDamage();
     if (this.isStoreStopped === (problem !== undefined)) return;
     // A member that has lost its files while it runs may have the last copy in its memory, which a backup can still save.
     if (problem !== undefined && (await this.members.isUp(this.local.self))) return;
     this.isStoreStopped = problem !== undefined;
     if (problem === undefined) return this.processes.start('store');
-    this.logger.error(`${this.local.self.name}: ${problem.summary}. Next: ${problem.nextStep}`);
+    this.logger.error(formatProblemLine(problem));
     await this.processes.remove('store');
   }
 

@@ -1,4 +1,5 @@
 import { Controller, type DynamicModule, Inject, Module, type OnApplicationBootstrap } from '@nestjs/common';
+import { createProblem, formatProblemLine, machineRef, type Problem } from '#diagnosis';
 import { type Lineage, type LogEnd, operations, type ServerStatus } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { Operation } from '../../machine/api/operation';
@@ -8,27 +9,27 @@ import { MachineModule } from '../../machine/machine.module';
 import { serverStatus } from '../../machine/processes/server-status';
 import { readLogEnd, readOwnLineage } from './lineage';
 
-const nextStep = 'run nestor server repair on it, to rejoin with its volumes';
-
 @Controller()
 class SupersededController implements OnApplicationBootstrap {
-  private readonly problem: string;
+  private readonly problem: Problem;
 
   constructor(
     private readonly local: LocalServer,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {
     const { survivor, time } = local.self.recoveries!.at(-1)!;
-    this.problem = `this server has stood down, because the cluster was recovered on ${survivor.name} at ${time}`;
+    const { name } = local.self;
+    const params = { recoveredOn: survivor.name, time, repairedServer: name };
+    this.problem = createProblem('server-stood-down', machineRef(name), params);
   }
 
   onApplicationBootstrap(): void {
-    this.logger.error(`${this.problem}. Next: ${nextStep}`);
+    this.logger.error(formatProblemLine(this.problem));
   }
 
   @Operation(operations.supervisor.status)
   status(): Promise<ServerStatus> {
-    const membership = { status: () => ({ lines: [], problems: [this.problem], nextStep }) };
+    const membership = { status: () => ({ lines: [], problems: [this.problem] }) };
     return serverStatus(this.local, Promise.resolve([]), { membership });
   }
 

@@ -1,4 +1,4 @@
-import { version } from '#cluster';
+import { operate, readKnownServers, storeAddressOf, version } from '#cluster';
 import { systemClock, UserError } from '#machinery';
 import { SettingsError } from '#process';
 import { operations, type SettingsChange } from '#servers-api/operations';
@@ -6,9 +6,10 @@ import { StoreError } from '#store';
 import { type Dialog, withInterruption } from '#terminal';
 import { ClusterConfig, keys, readNamedFiles, readValues } from '../../../../composition';
 import { type LocalServer, readLocalServer } from '../../machine/local-server';
+import { quotaKey } from '../../machine/processes/server-status';
 import { withClusterLock } from '../../machine/store-lock';
 import { restartedServers } from '../upgrade/restarted-servers';
-import { type RestartOptions } from '../upgrade/rolling-restart';
+import { collectProblems, type RestartOptions, waitUntilHealthy } from '../upgrade/rolling-restart';
 import { checkNewVirtualAddress } from '../../machine/virtual-address/address-checks';
 import { checkServerSettings, checkSupportedKeys } from './check-settings';
 import { fixedKeys } from './differences';
@@ -46,6 +47,8 @@ export class ClusterSettings {
       if (!states.some((state) => state.status === 'fulfilled' && state.value))
         await checkNewVirtualAddress(given, local.self);
     }
+    if (paths.join() === quotaKey && (await isStoreFull(local)))
+      return withInterruption((signal) => this.raiseQuota(local, cluster, signal));
     // An upgrade restarts servers too, so both take the same lock.
     await withInterruption((interrupted) =>
       withClusterLock(local, 'upgrade', (_, lost) =>
@@ -65,6 +68,19 @@ export class ClusterSettings {
         throw error;
       });
     });
+  }
+
+  /**
+   * A full store can hold no lock, and its controllers cannot become ready. So this takes no lock, and waits only for each store member.
+   * An upgrade needs the lock, and a server refuses a second change, so nothing else restarts servers meanwhile.
+   */
+  private async raiseQuota(local: LocalServer, cluster: ConfiguredCluster, signal: AbortSignal): Promise<void> {
+    const options = this.restartOptions(signal);
+    const { checkMember } = restartedServers(local);
+    await rollingChange({ ...cluster, health: checkMember }, options);
+    options.say('Waiting until the store accepts writes');
+    const findProblems = () => collectProblems(cluster.servers, async (name) => (await cluster.health(name)).problems);
+    await waitUntilHealthy(findProblems, 0, options);
   }
 
   private restartOptions(signal: AbortSignal): RestartOptions {
@@ -90,6 +106,13 @@ function parseAssignments(assignments: readonly Assignment[]): ClusterConfig {
   } catch (error) {
     throw error instanceof SettingsError ? new UserError(error.message, { cause: error }) : error;
   }
+}
+
+async function isStoreFull({ directory, self }: LocalServer): Promise<boolean> {
+  const { errors } = await operate(storeAddressOf(directory, readKnownServers(directory, self)), (member) =>
+    member.status(),
+  );
+  return errors.some((error) => error.includes('alarm:NOSPACE'));
 }
 
 function configuredCluster(local: LocalServer, change: SettingsChange = { texts: {}, files: {} }): ConfiguredCluster {

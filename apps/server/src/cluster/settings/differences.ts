@@ -1,3 +1,4 @@
+import { clusterRef, createProblem, type Problem } from '#diagnosis';
 import { groupBy } from '#machinery';
 import { type ServerStatus } from '#servers-api/operations';
 
@@ -22,31 +23,26 @@ const freeKeys =
   /^((backup(Location|Schedule)|replicatedVolumes)$|components\.(logs|dashboard|node-agent)\.(?!OVERLAY$))/;
 
 /** Compares the `cluster.yaml` of the servers that report it. Values are not shown, because they may be secrets. */
-export function findDifferences(servers: readonly ServerStatus[]) {
+export function findDifferences(servers: readonly ServerStatus[]): { problems: Problem[]; notes: string[] } {
   const reports = servers.flatMap(({ name, sections }) => {
     const details = sections['settings']?.details as SettingsDetails | undefined;
     return details === undefined ? [] : { name, ...details };
   });
   const names = (group: typeof reports): string => group.map(({ name }) => name).join(', ');
-  const problems: { id: string; summary: string; nextStep: string }[] = [];
+  const problems: Problem[] = [];
   const notes: string[] = [];
   const changing = reports.filter(({ isChanging }) => isChanging);
-  if (changing.length > 0) {
-    problems.push({
-      id: 'differences/unfinished',
-      summary: `a change of settings has not finished on ${names(changing)}`,
-      nextStep: 'if its command has ended, run that command again, or run nestor server config undo',
-    });
-  }
+  const subject = clusterRef('settings');
+  if (changing.length > 0)
+    problems.push(createProblem('settings-change-unfinished', subject, { machines: names(changing) }));
   for (const key of new Set(reports.flatMap(({ digests }) => Object.keys(digests)))) {
     const groups = [...groupBy(reports, ({ digests }) => digests[key]).values()];
     if (groups.length === 1 || machineKeys.test(key)) continue;
-    const summary = `${key} in cluster.yaml differs between ${groups.map((group) => `(${names(group)})`).join(' and ')}`;
-    const nextStep = fixedKeys.some(([pattern]) => pattern.test(key))
-      ? 'give it the same value in cluster.yaml of each server, and restart the servers that you have changed'
-      : `run nestor server config set ${key}=<value>`;
-    if (freeKeys.test(key) || changing.length > 0) notes.push(summary);
-    else problems.push({ id: `differences/${key}`, summary, nextStep });
+    const lists = groups.map((group) => `(${names(group)})`);
+    const changeableKey = fixedKeys.some(([pattern]) => pattern.test(key)) ? undefined : key;
+    if (freeKeys.test(key) || changing.length > 0)
+      notes.push(`${key} in cluster.yaml differs between ${lists.join(' and ')}`);
+    else problems.push(createProblem('settings-differ', subject, { key, changeableKey, groups: lists.join(', ') }));
   }
   return { problems, notes };
 }

@@ -4,16 +4,18 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Injectable } from '@nestjs/common';
 import { asAdministrator } from '#cluster';
+import { createProblem, machineRef } from '#diagnosis';
 import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from '#host';
 import { errorMessage, ignoring, UserError } from '#machinery';
 import { SettingsError } from '#process';
-import { type SettingsChange, type SettingTexts, type StatusSection } from '#servers-api/operations';
+import { type SettingsChange, type SettingTexts } from '#servers-api/operations';
 import { volumePools } from '#volumes/replicated';
 import { checkConfig, ClusterConfig, keys, readConfigFile, readNamedFiles, type Values } from '../../../../composition';
 import { locationOptionsOf, withLocation } from '../../backups/open-location';
 import { reserveDomain } from '../../machine/dashboard/domain-objects';
 import { LocalServer, readLocalServer } from '../../machine/local-server';
 import { HostCheck, listServerUses } from '../../machine/host-check';
+import { describeFailure, type ModuleStatus } from '../../machine/module-status';
 import { checkOverlay } from '../../machine/overlay-checks';
 import { checkIngressPorts } from '../../machine/port-checks';
 import { hasExternalDatabase } from '../../machine/processes/optional-services';
@@ -34,7 +36,8 @@ export class SettingsService {
     this.undoFile = join(local.directory.server, 'settings-undo.json');
   }
 
-  async status(): Promise<StatusSection> {
+  async status(): Promise<ModuleStatus> {
+    const machine = this.local.self.name;
     try {
       const { values } = (await readLocalServer(this.local.directory.root)).config;
       const files = readNamedFiles(values);
@@ -43,9 +46,12 @@ export class SettingsService {
         .map(([path, { text }]) => [path, digest(files[path] ?? text)] as const);
       const details: SettingsDetails = { digests: Object.fromEntries(digests), isChanging: this.isChanging() };
       const pending = details.isChanging ? '' : this.pendingKeys().join(', ');
-      return { lines: [], problems: pending ? [`changes in cluster.yaml need a restart: ${pending}`] : [], details };
+      const problems = pending
+        ? [createProblem('settings-need-restart', machineRef(machine), { machine, keys: pending })]
+        : [];
+      return { lines: [], problems, details };
     } catch (error) {
-      return { lines: [], problems: [`its cluster.yaml is invalid: ${errorMessage(error)}`] };
+      return { lines: [], problems: describeFailure('settings-invalid', machine, errorMessage(error)) };
     }
   }
 

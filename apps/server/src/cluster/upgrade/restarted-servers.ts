@@ -14,6 +14,8 @@ interface Servers extends RestartedCluster {
     request: NoInfer<Request>,
     timeoutMs?: number,
   ) => Promise<Response>;
+  /** As `health`, but it only requires that the server's store member has a leader. */
+  readonly checkMember: RestartedCluster['health'];
 }
 
 /** How `nestor upgrade` and `nestor server config` check and restart the servers. */
@@ -40,6 +42,11 @@ export function restartedServers({ directory, self }: LocalServer): Servers {
   return {
     servers: servers.map(({ name }) => name),
     ask,
+    checkMember: async (name) => {
+      const status = await ask(name, operations.supervisor.status, {});
+      const { leader } = await withMember(name, (operator) => operator.status());
+      return { ...status, problems: leader === 0n ? ['its store member has no leader'] : [] };
+    },
     // The status has more problems, such as an overdue backup, that a restart does not depend on.
     health: async (name) => {
       const status = await ask(name, operations.supervisor.status, {});

@@ -15,6 +15,7 @@ import { expectVolumes, type Receiver, receiveVolumes } from '../../backups/rest
 import { streamFromCommand } from '../../backups/volume-command';
 import { listVolumes, type LocalNode } from '../../backups/volume-source';
 import { DisksController, MachineFolders } from '../../machine/disks/disks.controller';
+import { Lifetime } from '../../machine/lifetime';
 import { LOGGER } from '../../machine/local-server';
 import { RESTART_DELAY_MS, runInstalled } from '../../machine/restart';
 import { NoResponseError, type TlsOptions } from '../../machine/supervisor-client';
@@ -77,6 +78,7 @@ export class WorkerModule {
     const providers = [
       { provide: WORKER, useValue: worker },
       { provide: LOGGER, useValue: worker.logger },
+      Lifetime,
       { provide: MachineFolders, useValue: { root: worker.directory.root, node: worker.node.name } },
       { provide: RECEIVER, useValue: () => receiverOf(worker, 'restored-part') },
     ];

@@ -4,11 +4,12 @@ import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common'
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { asAdministrator, type ServerAddress } from '#cluster';
-import { errorMessage, hasReason, ignoring, unlessAborted, UserError } from '#machinery';
-import { type StatusSection } from '#servers-api/operations';
+import { hasReason, ignoring, unlessAborted, UserError } from '#machinery';
 import { type Logger } from '#telemetry';
 import { Lifetime } from '../lifetime';
 import { LocalServer, LOGGER } from '../local-server';
+import { describeFailure, type ModuleStatus } from '../module-status';
+import { type RepeatedTask } from '../repeated-task';
 import { ServerList } from '../server-list';
 import { dashboardKeyFile } from '../processes/dashboard-key';
 import { LogServiceHost } from '../processes/log-service-host';
@@ -21,7 +22,7 @@ const PASS_MS = 5_000;
 @Injectable()
 export class DashboardDomain implements OnApplicationBootstrap {
   private wasHost = false;
-  private problems: string[] = [];
+  private task: RepeatedTask | undefined;
 
   constructor(
     private readonly local: LocalServer,
@@ -33,12 +34,20 @@ export class DashboardDomain implements OnApplicationBootstrap {
   ) {}
 
   onApplicationBootstrap(): void {
-    this.lifetime.track(this.run());
+    this.task = this.lifetime.repeat({
+      name: 'dashboard-domain',
+      pauseMs: PASS_MS,
+      run: () => this.update(),
+      isReportedByOwner: true,
+    });
   }
 
-  status(): StatusSection {
-    const { dashboardDomain } = this.local.config.options;
-    return { lines: this.wasHost ? [`dashboard: https://${dashboardDomain}`] : [], problems: this.problems };
+  status(): ModuleStatus {
+    const { self, config } = this.local;
+    return {
+      lines: this.wasHost ? [`dashboard: https://${config.options.dashboardDomain}`] : [],
+      problems: describeFailure('dashboard-domain-failing', self.name, this.task?.failure?.message),
+    };
   }
 
   /** Undefined until the domain has a certificate. Before that it may lead to a stranger, who must get no credentials. */
@@ -50,22 +59,16 @@ export class DashboardDomain implements OnApplicationBootstrap {
     return pem && new X509Certificate(pem).checkHost(dashboardDomain) ? `https://${dashboardDomain}` : undefined;
   }
 
-  private async run(): Promise<void> {
+  private async update(): Promise<'done' | undefined> {
     const { dashboardDomain } = this.local.config.options;
-    while (!this.lifetime.signal.aborted) {
-      try {
-        await this.withApi((client) =>
-          dashboardDomain ? this.serve(client, dashboardDomain) : withdrawDomain(client),
-        );
-        this.problems = [];
-        if (dashboardDomain === undefined) return;
-      } catch (error) {
-        this.logger.debug({ err: error }, "cannot update the route of the dashboard's domain");
-        // A UserError means that the API is down, which is a problem of its own.
-        if (hasReason(error, 'Forbidden') || (this.wasHost && !(error instanceof UserError)))
-          this.problems = [`cannot update the route of dashboardDomain: ${errorMessage(error)}`];
-      }
-      await this.lifetime.pause(PASS_MS);
+    try {
+      await this.withApi((client) => (dashboardDomain ? this.serve(client, dashboardDomain) : withdrawDomain(client)));
+      return dashboardDomain === undefined ? 'done' : undefined;
+    } catch (error) {
+      // A UserError means that the API is down, which is a problem of its own.
+      if (hasReason(error, 'Forbidden') || (this.wasHost && !(error instanceof UserError))) throw error;
+      this.logger.debug({ err: error }, "cannot update the route of the dashboard's domain");
+      return undefined;
     }
   }
 

@@ -1,16 +1,16 @@
 import { stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Controller, Inject, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
+import { Controller, Inject, type OnApplicationBootstrap } from '@nestjs/common';
 import { serverDirectory } from '#cluster';
 import { ignoreMissing, measureDirectory } from '#host';
-import { getOrCreate, systemClock, waitAtMost } from '#machinery';
+import { getOrCreate, SharedRead, systemClock, unlessAborted, waitAtMost } from '#machinery';
 import { type Disk, type DiskUse } from '#servers-api';
 import { type DisksReport, operations } from '#servers-api/operations';
 import { findLocalVolumes } from '#snapshot';
 import { type Logger } from '#telemetry';
 import { Operation } from '../api/operation';
+import { Lifetime } from '../lifetime';
 import { LOGGER } from '../local-server';
-import { SharedRead } from '../shared-read';
 import { poolPaths } from '../pool-paths';
 import { type DiskSample, forecast } from './forecast';
 
@@ -32,26 +32,26 @@ const COUNT_WAIT_MS = 300;
 
 /** Reports how full this machine's disks are, and how fast they fill. It counts files only while somebody asks. */
 @Controller()
-export class DisksController implements OnApplicationBootstrap, OnModuleDestroy {
+export class DisksController implements OnApplicationBootstrap {
   /** A network disk that hangs must not take one thread after the other. */
   private readonly disks = new SharedRead(0, () => this.readDisks());
   private readonly samples = new Map<Disk['name'], DiskSample[]>();
   private counted: Pick<Disk, 'uses'> & Pick<DisksReport, 'volumeBytes'> = {};
   private nextCountAt = 0;
-  private timer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly folders: MachineFolders,
+    private readonly lifetime: Lifetime,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   onApplicationBootstrap(): void {
-    const warn = (err: unknown): void => this.logger.warn({ err }, 'cannot read the usage of the disks');
-    this.timer = setInterval(() => void this.sample().catch(warn), SAMPLE_MS);
-  }
-
-  onModuleDestroy(): void {
-    clearInterval(this.timer);
+    this.lifetime.repeat({
+      name: 'disk-samples',
+      firstPauseMs: SAMPLE_MS,
+      pauseMs: SAMPLE_MS,
+      run: () => this.sample(),
+    });
   }
 
   @Operation(operations.disks.report)
@@ -67,7 +67,7 @@ export class DisksController implements OnApplicationBootstrap, OnModuleDestroy 
   }
 
   private async sample(): Promise<void> {
-    for (const { name, usedBytes } of await this.disks.get()) {
+    for (const { name, usedBytes } of await unlessAborted(this.lifetime.signal, () => this.disks.get())) {
       const samples = getOrCreate(this.samples, name, () => []);
       if (samples.push({ time: systemClock.now(), usedBytes }) > MAX_SAMPLES) samples.shift();
     }

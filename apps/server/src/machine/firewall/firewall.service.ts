@@ -2,14 +2,16 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import { type ServerDirectory } from '#cluster';
+import { createProblem, machineRef } from '#diagnosis';
 import { exists, findProgram, readOptional, runProgram, tryProgram, writeFileAtomically } from '#host';
 import { createRunCommand, StampedTables } from '#host-network';
 import { errorMessage, scaleTimeout } from '#machinery';
 import { canonicalIp, firewallTable, renderFirewall } from '#network';
-import { type StatusSection } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { Lifetime } from '../lifetime';
 import { LocalServer, LOGGER } from '../local-server';
+import { describeFailure, type ModuleStatus } from '../module-status';
+import { type RepeatedTask } from '../repeated-task';
 import { listMachines, planFirewall } from './rules';
 
 const CHECK_MS = scaleTimeout(10_000);
@@ -22,7 +24,8 @@ const nodesFile = ({ server }: ServerDirectory): string => join(server, 'firewal
 export class FirewallService implements OnModuleInit {
   private readonly tables = new StampedTables(createRunCommand());
   private script = '';
-  private error: string | undefined;
+  private task: RepeatedTask | undefined;
+  private startError: string | undefined;
   private summary = 'firewall: on';
 
   constructor(
@@ -34,24 +37,32 @@ export class FirewallService implements OnModuleInit {
   /** Runs before the server opens any port. */
   async onModuleInit(): Promise<void> {
     if (!this.local.config.options.firewall) return removeFirewall(this.local.directory);
-    await this.load();
-    this.lifetime.track(this.follow());
+    // The server starts without its firewall too, so that it can report the failure.
+    await this.load().catch((error: unknown) => {
+      this.startError = errorMessage(error);
+      this.logger.error({ err: error }, 'the firewall cannot be loaded');
+    });
+    this.task = this.lifetime.repeat({
+      name: 'firewall',
+      firstPauseMs: CHECK_MS,
+      pauseMs: CHECK_MS,
+      run: () => this.update(),
+      isReportedByOwner: true,
+    });
   }
 
-  async status(): Promise<StatusSection> {
-    const { firewall } = this.local.config.options;
+  async status(): Promise<ModuleStatus> {
+    const { self, config } = this.local;
+    const { firewall } = config.options;
     if (firewall !== true) {
       const isGone = firewall === undefined && findProgram('nft') !== undefined && (await this.hasLostManualRules());
-      const nextStep = 'run nestor server config set firewall=true, or firewall=false to do without';
-      return { lines: [], problems: isGone ? ['the firewall that was loaded by hand is gone'] : [], nextStep };
+      return { lines: [], problems: isGone ? [createProblem('manual-firewall-gone', machineRef(self.name), {})] : [] };
     }
     // One check can fall into an update, which changes the stamp.
     const isLoaded = (await this.tables.isCurrent(firewallTable)) || (await this.tables.isCurrent(firewallTable));
-    const problem = this.error ?? (isLoaded ? undefined : 'the firewall is gone');
-    const nextStep = `wait ${CHECK_MS / 1000} s for the next attempt to load it, then run journalctl -u nestor-server there`;
-    return problem === undefined
-      ? { lines: [this.summary], problems: [] }
-      : { lines: [], problems: [problem], nextStep };
+    const error = this.task?.failure?.message ?? this.startError ?? (isLoaded ? undefined : 'the firewall is gone');
+    const problems = describeFailure('firewall-not-loaded', self.name, error);
+    return { lines: error === undefined ? [this.summary] : [], problems };
   }
 
   /** Rules of `nestor server firewall` are expected once a status has seen them. */
@@ -63,39 +74,29 @@ export class FirewallService implements OnModuleInit {
     return false;
   }
 
-  private async follow(): Promise<void> {
-    const { signal } = this.lifetime;
-    await this.lifetime.pause(CHECK_MS);
-    while (!signal.aborted) {
-      const nodes = await listMachines(this.local.directory.root, signal).catch((error: unknown) => {
-        this.logger.debug({ err: error }, 'the firewall keeps its list of nodes');
-        return undefined;
-      });
-      await this.load(nodes);
-      await this.lifetime.pause(CHECK_MS);
-    }
+  private async update(): Promise<void> {
+    const nodes = await listMachines(this.local.directory.root, this.lifetime.signal).catch((error: unknown) => {
+      this.logger.debug({ err: error }, 'the firewall keeps its list of nodes');
+      return undefined;
+    });
+    await this.load(nodes);
+    this.startError = undefined;
   }
 
-  /** Never rejects: the status has the error. */
+  /** @param nodes default: the addresses from the last call */
   private async load(nodes?: readonly string[]): Promise<void> {
-    try {
-      const saved = await readOptional(nodesFile(this.local.directory));
-      const machines = nodes ?? saved?.split(',').flatMap((ip) => canonicalIp(ip) ?? []) ?? [];
-      const { NODE_PORT_RANGE: nodePorts = '30000-32767' } = this.local.config.environmentOf('gateway');
-      const script = renderFirewall({ ...(await planFirewall(this.local, machines)), opensPodsExcept: nodePorts });
-      const isGone = this.script !== '' && !(await this.tables.isCurrent(firewallTable));
-      if (isGone || script !== this.script) await this.tables.apply(`${script}\n`);
-      if (isGone) {
-        this.summary = `firewall: on; it was gone, and was loaded again at ${new Date().toISOString()}`;
-        this.logger.warn('another program has removed or replaced the firewall; it is loaded again');
-      }
-      this.script = script;
-      if (saved !== machines.join()) await writeFileAtomically(nodesFile(this.local.directory), machines.join());
-      this.error = undefined;
-    } catch (error) {
-      this.error = `the firewall cannot be updated: ${errorMessage(error)}`;
-      this.logger.error(this.error);
+    const saved = await readOptional(nodesFile(this.local.directory));
+    const machines = nodes ?? saved?.split(',').flatMap((ip) => canonicalIp(ip) ?? []) ?? [];
+    const { NODE_PORT_RANGE: nodePorts = '30000-32767' } = this.local.config.environmentOf('gateway');
+    const script = renderFirewall({ ...(await planFirewall(this.local, machines)), opensPodsExcept: nodePorts });
+    const isGone = this.script !== '' && !(await this.tables.isCurrent(firewallTable));
+    if (isGone || script !== this.script) await this.tables.apply(`${script}\n`);
+    if (isGone) {
+      this.summary = `firewall: on; it was gone, and was loaded again at ${new Date().toISOString()}`;
+      this.logger.warn('another program has removed or replaced the firewall; it is loaded again');
     }
+    this.script = script;
+    if (saved !== machines.join()) await writeFileAtomically(nodesFile(this.local.directory), machines.join());
   }
 }
 

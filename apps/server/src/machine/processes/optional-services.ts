@@ -4,11 +4,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { Inject, Injectable } from '@nestjs/common';
 import { resources } from '#api';
 import { asAdministrator, type ClusterReport } from '#cluster';
+import { createProblem, machineRef, quote } from '#diagnosis';
 import { asError, ignoring, systemClock } from '#machinery';
-import { type StatusSection } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { type ClusterConfig, DatabaseOnDemand } from '../../../../composition';
 import { LocalServer, LOGGER } from '../local-server';
+import { type ModuleStatus } from '../module-status';
 import { createDashboardKey } from './dashboard-key';
 import { logsApiKey, LogsElsewhereError, LogServiceHost } from './log-service-host';
 import { ProcessGroup } from './process-group';
@@ -105,10 +106,16 @@ export class OptionalServices {
   }
 
   /** Why services have no process. */
-  status(): StatusSection {
+  status(): ModuleStatus {
+    const machine = this.local.self.name;
     const problems = [...this.states].flatMap(([name, state]) =>
       state instanceof Error && !(state instanceof LogsElsewhereError) && !this.processes.names().includes(name)
-        ? `${name} does not start: ${state.message}`
+        ? createProblem(
+            'service-not-starting',
+            machineRef(machine),
+            { machine, process: name },
+            { evidence: quote('error', state.message) },
+          )
         : [],
     );
     return { lines: [], problems };

@@ -143,6 +143,7 @@ function wiringOf(
     store: {
       STORE_NAME: name,
       STORE_DATA_DIR: directory.store,
+      STORE_ENDS_QUOTA_ALARM: 'true',
       STORE_RESERVE_FILE: directory.reserveFile,
       LISTEN_ADDRESS: `${address}:${serverPorts.store}`,
       STORE_PEER_LISTEN_ADDRESS: `${address}:${serverPorts.storePeers}`,

@@ -8,6 +8,7 @@ import {
   processLogLimits,
   type ProcessName,
   sharingProcesses,
+  signalProcess,
 } from '#cluster';
 import { delay, getOrCreate, scaleTimeout, systemClock, UserError } from '#machinery';
 import { RotatingLog, type SupervisedProcess } from '#host';
@@ -18,6 +19,7 @@ import { endSurvivor } from '../kill-components';
 import { Lifetime } from '../lifetime';
 import { LocalServer, LOGGER } from '../local-server';
 import { ServerList } from '../server-list';
+import { type WatchedProcesses } from './hang-watch';
 import { pollDelayMs } from './poll-delay';
 import { commandOf, sharedProcessCommand } from './process-commands';
 import { SharedProcess } from './shared-process';
@@ -29,7 +31,7 @@ const ADOPTED_CHECK_MS = 1_000;
 
 /** The child processes of a supervisor, with their logs and health checks. */
 @Injectable()
-export class ProcessGroup {
+export class ProcessGroup implements WatchedProcesses {
   /** Additional environment variables for the next start of a process. */
   readonly variables = new Map<ProcessName, Readonly<Record<string, string>>>();
   private readonly processes = new Map<ProcessName, SupervisedProcess>();
@@ -125,6 +127,34 @@ export class ProcessGroup {
       return { name, pid, restarts, problem: `it has not replaced process ${serving} yet` };
     if (pid !== undefined) return { name, pid, restarts, problem: await checkHealth(name) };
     return { name, restarts, problem: lastExit === undefined ? 'it has not started' : `it exited (${lastExit})` };
+  }
+
+  listRunning(): ReadonlyMap<number, ProcessName> {
+    const running = new Map<number, ProcessName>();
+    for (const name of this.names()) {
+      const { pid } =
+        (this.adopted.has(name) ? findProcess(this.local.directory, name) : this.processes.get(name)) ?? {};
+      if (pid !== undefined) running.set(pid, name);
+    }
+    return running;
+  }
+
+  async isSilent(name: ProcessName, signal: AbortSignal): Promise<boolean> {
+    const url = `http://127.0.0.1:${healthPorts[name]}${name === 'nats' ? '/healthz' : '/livez'}`;
+    try {
+      await sendRequest(url, { timeoutMs: CHECK_MS, signal });
+      return false;
+    } catch (error) {
+      if (!(error instanceof HttpRequestError)) throw error;
+      return error.code === 'ETIMEDOUT';
+    }
+  }
+
+  kill(name: ProcessName): void {
+    // An adopted process, or a predecessor that still has the health port.
+    const lasting = findProcess(this.local.directory, name);
+    if (lasting !== undefined) signalProcess(lasting, 'SIGKILL');
+    else this.processes.get(name)?.signal('SIGKILL');
   }
 
   async remove(name: ProcessName): Promise<void> {

@@ -1,6 +1,5 @@
 import { appendFile, stat, statfs, truncate, writeFile } from 'node:fs/promises';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
-import { errorMessage } from '#machinery';
 import { runProgram } from '#host';
 import { type Logger } from '#telemetry';
 import { Lifetime } from '../lifetime';
@@ -27,17 +26,7 @@ export class ServerReserves implements OnApplicationBootstrap {
     await writeFile('/proc/self/oom_score_adj', String(OOM_SCORE_ADJ)).catch((error: unknown) =>
       this.logger.info({ err: error }, 'cannot lower the OOM score of the server'),
     );
-    this.lifetime.track(this.keepDiskReserve());
-  }
-
-  private async keepDiskReserve(): Promise<void> {
-    let reported = '';
-    while (!this.lifetime.signal.aborted) {
-      const failure = await this.fillDiskReserve().then(() => '', errorMessage);
-      if (failure !== '' && failure !== reported) this.logger.warn(`cannot reserve disk space: ${failure}`);
-      reported = failure;
-      await this.lifetime.pause(REFILL_MS);
-    }
+    this.lifetime.repeat({ name: 'disk-reserve', pauseMs: REFILL_MS, run: () => this.fillDiskReserve() });
   }
 
   /** Sets the size of the file of the store's `DiskReserve`, which shrinks it in small steps when a write finds the disk full. */

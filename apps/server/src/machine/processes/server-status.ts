@@ -2,18 +2,15 @@ import { X509Certificate } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { version } from '#cluster';
+import { createProblem, machineRef, type Problem, quote, summarizeAdvice, summarizeWithEvidence } from '#diagnosis';
 import { errorMessage, scaleTimeout, systemClock, unlessAborted } from '#machinery';
-import {
-  type ProcessStatus,
-  type ReportedSection,
-  type ServerStatus,
-  type StatusSection,
-} from '#servers-api/operations';
+import { type ProcessStatus, type ServerStatus, type StatusSection } from '#servers-api/operations';
 import { keys } from '../../../../composition';
 import { type LocalServer } from '../local-server';
+import { type ModuleStatus } from '../module-status';
 
 interface StatusSource {
-  status(): Promise<StatusSection> | StatusSection;
+  status(): Promise<ModuleStatus> | ModuleStatus;
 }
 
 export const quotaKey = 'components.store.STORE_QUOTA_BYTES';
@@ -29,7 +26,7 @@ export async function serverStatus(
   const [states, certificate, sections] = await Promise.all([
     processes,
     firstToExpire(directory.authority, self.name),
-    Promise.all(Object.entries(sources).map(([name, source]) => sectionOf(name, source))),
+    Promise.all(Object.entries(sources).map(([name, source]) => readSection(self.name, name, source))),
   ]);
   const time = systemClock.now();
   return {
@@ -41,29 +38,51 @@ export async function serverStatus(
     processes: states,
     certificate,
     storeQuotaBytes: Number(config.values.get(quotaKey)?.text ?? keys.get(quotaKey)?.setting.default),
+    logs: directory.logs,
     sections: Object.fromEntries(sections),
     problems: [
       ...states.flatMap(({ name, problem }) => (problem === undefined ? [] : `${name} is not ready: ${problem}`)),
-      ...certificateProblems(certificate, time),
+      ...findCertificateProblems(self.name, certificate, time).map(summarizeWithEvidence),
       ...sections.flatMap(([, section]) => section.problems),
     ],
   };
 }
 
-export function certificateProblems({ name, expires }: ServerStatus['certificate'], now: number): string[] {
-  return Date.parse(expires) - now < EXPIRY_WARNING_MS ? [`the certificate ${name} expires at ${expires}`] : [];
+export function findCertificateProblems(
+  machine: string,
+  { name, expires }: ServerStatus['certificate'],
+  now: number,
+): Problem[] {
+  if (Date.parse(expires) - now >= EXPIRY_WARNING_MS) return [];
+  const params = { machine, certificate: name, time: expires };
+  return [createProblem('server-certificate-expiring', machineRef(machine), params)];
 }
 
-async function sectionOf(name: string, source: StatusSource): Promise<readonly [string, ReportedSection]> {
+async function readSection(machine: string, name: string, source: StatusSource): Promise<[string, StatusSection]> {
   try {
-    return [name, await unlessAborted(AbortSignal.timeout(SECTION_MS), async () => source.status())];
+    return [name, toSection(await unlessAborted(AbortSignal.timeout(SECTION_MS), async () => source.status()))];
   } catch (error) {
     const isLate = error instanceof DOMException && error.name === 'TimeoutError';
     const reason = isLate
       ? `no result in ${SECTION_MS / 1000} s; the store is down or overloaded`
       : errorMessage(error);
-    return [name, { lines: [], problems: [`cannot read the status of ${name}: ${reason}`], isUnread: true }];
+    const evidence = quote('error', reason);
+    const problem = createProblem('check-failed', machineRef(machine), { machine, part: name }, { evidence });
+    return [name, { ...toSection({ lines: [], problems: [problem] }), isUnread: true }];
   }
+}
+
+/** Adds the texts that servers and commands of version 0.3.0 read. */
+function toSection({ lines, problems, details }: ModuleStatus): StatusSection {
+  const [first] = problems;
+  return {
+    lines,
+    causes: problems,
+    problems: problems.map((problem) => summarizeWithEvidence(problem)),
+    nextStep: first && summarizeAdvice(first),
+    isStoreDamaged: problems.some(({ id }) => id === 'store-damaged') || undefined,
+    details,
+  };
 }
 
 async function firstToExpire(authority: string, node: string): Promise<ServerStatus['certificate']> {

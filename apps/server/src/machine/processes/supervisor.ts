@@ -1,11 +1,13 @@
-import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
+import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { lastingProcesses, type ProcessName } from '#cluster';
 import { makePrivateDirectory } from '#host';
 import { scaleTimeout, systemClock, unlessAborted, waitAtMost } from '#machinery';
 import { type ProcessStatus } from '#servers-api/operations';
+import { type Logger } from '#telemetry';
 import { Lifetime } from '../lifetime';
-import { LocalServer } from '../local-server';
+import { LocalServer, LOGGER } from '../local-server';
 import { ServerList } from '../server-list';
+import { HANG_CHECK_MS, HangWatch } from './hang-watch';
 import { OptionalServices } from './optional-services';
 import { ProcessGroup } from './process-group';
 
@@ -24,6 +26,7 @@ export class ServerSupervisor implements OnModuleInit, OnApplicationShutdown {
     private readonly processes: ProcessGroup,
     private readonly services: OptionalServices,
     private readonly lifetime: Lifetime,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   async onModuleInit(): Promise<void> {
@@ -33,10 +36,17 @@ export class ServerSupervisor implements OnModuleInit, OnApplicationShutdown {
   /** Starts the processes in the background. It is no hook, because no process may start if the port cannot be opened. */
   start(): void {
     const { signal } = this.lifetime;
-    const starting = this.startProcesses().catch((error: unknown) => {
+    this.servers.follow();
+    const watch = new HangWatch(this.processes, this.logger);
+    this.lifetime.repeat({
+      name: 'hang-watch',
+      firstPauseMs: HANG_CHECK_MS,
+      pauseMs: HANG_CHECK_MS,
+      run: () => watch.check(signal),
+    });
+    this.background = this.startProcesses().catch((error: unknown) => {
       if (!signal.aborted) throw error;
     });
-    this.background = Promise.all([this.servers.follow(signal), starting]);
   }
 
   status(): Promise<ProcessStatus[]> {

@@ -1,10 +1,13 @@
 import { createHash } from 'node:crypto';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { clusterRef, createProblem, quote } from '#diagnosis';
 import { errorMessage, systemClock, unlessAborted } from '#machinery';
-import { type Ledger, type StatusSection } from '#servers-api/operations';
+import { type Ledger } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
+import { type ModuleStatus } from '../../machine/module-status';
 import { observeCluster } from '../health/observations';
-import { type Findings, findProblems } from '../health/problems';
+import { type Findings } from '../health/findings';
+import { findProblems } from '../health/problems';
 import { Lifetime } from '../../machine/lifetime';
 import { LocalServer, LOGGER } from '../../machine/local-server';
 import { readUrlFile } from '../../cluster/settings/check-settings';
@@ -32,32 +35,37 @@ export class AlertsService implements OnApplicationBootstrap {
   }
 
   onApplicationBootstrap(): void {
-    if (this.peers.role !== 'off') this.lifetime.track(this.run());
+    if (this.peers.role === 'off') return;
+    const { intervalMs } = this;
+    this.lifetime.repeat({ name: 'alerts', firstPauseMs: intervalMs, pauseMs: intervalMs, run: () => this.run() });
   }
 
-  status(): StatusSection {
+  status(): ModuleStatus {
     const { self, config } = this.local;
     const sending = this.peers.role === 'sender' ? [`${self.name} sends the alerts`] : [];
     return {
       lines: config.options.alertUrlFile === undefined ? ['alerts: off; set alertUrlFile'] : sending,
-      problems: [...this.failures.values()],
+      problems: [...this.failures].map(([key, error]) =>
+        createProblem(
+          'alerts-not-delivered',
+          clusterRef('alerts'),
+          { machine: self.name, key },
+          { evidence: quote('error', error) },
+        ),
+      ),
     };
   }
 
   private async run(): Promise<void> {
-    for (;;) {
-      await this.lifetime.pause(this.intervalMs);
-      if (this.lifetime.signal.aborted) return;
-      await this.peers.elect();
-      if (this.peers.role === 'sender') {
-        await this.attempt('alertUrlFile', (url) => this.sendAlerts(url));
-        // The missing heartbeat tells somebody that alerts do not arrive.
-        if (!this.failures.has('alertUrlFile')) await this.attempt('heartbeatUrlFile', (url) => this.call(url));
-      } else {
-        this.failures.clear();
-        this.previous = undefined;
-      }
+    await this.peers.elect();
+    if (this.peers.role !== 'sender') {
+      this.failures.clear();
+      this.previous = undefined;
+      return;
     }
+    await this.attempt('alertUrlFile', (url) => this.sendAlerts(url));
+    // The missing heartbeat tells somebody that alerts do not arrive.
+    if (!this.failures.has('alertUrlFile')) await this.attempt('heartbeatUrlFile', (url) => this.call(url));
   }
 
   private async attempt(key: UrlKey, send: (url: URL) => Promise<void>): Promise<void> {
@@ -67,8 +75,9 @@ export class AlertsService implements OnApplicationBootstrap {
       await send(await readUrlFile(file));
       this.failures.delete(key);
     } catch (error) {
-      const failure = `cannot send to the URL in ${key}: ${errorMessage(error)}`;
-      if (failure !== this.failures.get(key) && !this.lifetime.signal.aborted) this.logger.warn(failure);
+      const failure = errorMessage(error);
+      if (failure !== this.failures.get(key) && !this.lifetime.signal.aborted)
+        this.logger.warn(`cannot send to the URL in ${key}: ${failure}`);
       this.failures.set(key, failure);
     }
   }
@@ -105,12 +114,13 @@ export class AlertsService implements OnApplicationBootstrap {
     const status = findProblems(observations, directory);
     const causes =
       'error' in observations.api
-        ? { problems: [], unchecked: [causePrefix] }
+        ? { found: [], unchecked: [causePrefix] }
         : await findCriticalCauses(directory, signal);
     // A receiver could only hear of its own outage when that has ended.
-    const outage = this.failures.get('alertUrlFile');
-    const problems = status.problems.filter(({ summary }) => outage === undefined || !summary.endsWith(outage));
-    return { problems: [...problems, ...causes.problems], unchecked: [...status.unchecked, ...causes.unchecked] };
+    const found = status.found.filter(
+      ({ problem: { id, params } }) => id !== 'alerts-not-delivered' || params['key'] !== 'alertUrlFile',
+    );
+    return { found: [...found, ...causes.found], unchecked: [...status.unchecked, ...causes.unchecked] };
   }
 
   /** A stop of the supervisor lets the request finish, because a message that arrives unrecorded would be sent again. */

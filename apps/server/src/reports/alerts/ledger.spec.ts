@@ -1,9 +1,10 @@
+import { clusterRef, createProblem } from '#diagnosis';
 import { type Ledger } from '#servers-api/operations';
-import { type Findings } from '../health/problems';
+import { type Findings } from '../health/findings';
 import { mergeLedgers, planChanges } from './ledger';
 
 class Sender {
-  private previous: Findings = { problems: [], unchecked: [] };
+  private previous: Findings = { found: [], unchecked: [] };
 
   constructor(
     public ledger: Ledger = { receiver: 'r', createdAt: 0, alerts: [] },
@@ -12,7 +13,8 @@ class Sender {
 
   /** Returns `+id` for each alert that fires, and `-id` for each that is resolved. */
   check(ids: string[], unchecked: string[] = []): string[] {
-    const current = { problems: ids.map((id) => ({ id, summary: `at ${this.now}`, nextStep: '' })), unchecked };
+    const problem = createProblem('backup-overdue', clusterRef('backups'), { time: this.now });
+    const current = { found: ids.map((key) => ({ key, problem })), unchecked };
     const alerts = planChanges(this.ledger, this.previous, current, this.now++);
     this.ledger = mergeLedgers(this.ledger, { ...this.ledger, alerts })!;
     this.previous = current;

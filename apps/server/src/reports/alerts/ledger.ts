@@ -1,5 +1,6 @@
+import { type ProblemText } from '#servers-api';
 import { type Alert, type Ledger } from '#servers-api/operations';
-import { type Findings, type Problem } from '../health/problems';
+import { type Findings, toText } from '../health/findings';
 
 /** The IDs of the causes of `nestor why` begin with this. */
 export const causePrefix = 'why/';
@@ -11,12 +12,12 @@ const MAX_FIRING = 200;
 const MAX_FIRING_IN_NAMESPACE = 40;
 /** Resolved alerts are kept, so that a returning server with an old copy does not make them fire again. */
 const MAX_RESOLVED = 300;
-const MAX_TEXT_LENGTH = 600;
+const MAX_TEXT_LENGTH = 900;
 
 /** The alerts that fire or are resolved now. Two checks in a row must agree, so that a restart or an election alerts nobody. */
 export function planChanges({ alerts }: Ledger, previous: Findings, current: Findings, now: number): Alert[] {
   const known = new Map(alerts.map((alert) => [alert.id, alert]));
-  const index = ({ problems }: Findings) => new Map(problems.map((problem) => [problem.id, problem]));
+  const index = (findings: Findings) => new Map(findings.found.map((finding) => [finding.key, toText(finding)]));
   const [before, found] = [index(previous), index(current)];
   const unchecked = [...previous.unchecked, ...current.unchecked];
   // The clock of an earlier sender may have been ahead.
@@ -26,7 +27,7 @@ export function planChanges({ alerts }: Ledger, previous: Findings, current: Fin
     .filter(({ id }) => !found.has(id) && !before.has(id) && !unchecked.some((prefix) => id.startsWith(prefix)))
     .map((alert) => ({ ...alert, isResolved: true, changedAt: changeTime(alert.id) }));
   const counts = new Map<string, number>();
-  const takePlace = ({ id }: Problem): boolean => {
+  const takePlace = ({ id }: ProblemText): boolean => {
     if (!id.startsWith(causePrefix)) return true;
     const [, namespace = ''] = id.split('/');
     counts.set(namespace, (counts.get(namespace) ?? 0) + 1);

@@ -1,6 +1,5 @@
 import { terminalText } from '#machinery';
 import { type Alert } from '#servers-api/operations';
-import { formatProblem } from '../health/problems';
 import { causePrefix } from './ledger';
 
 /** Alertmanager resolves an alert that has not been repeated for this long. It must outlast a change of the sender. */
@@ -40,7 +39,9 @@ export function slackMessages(cluster: string, alerts: readonly Alert[], isTest:
   const title = `Nestor cluster ${escapeLine(cluster)}`;
   const parts = isTest ? [{ text: `${title}\nAlerts arrive here from now on.`, alerts: [] as Alert[] }] : [];
   for (const alert of alerts) {
-    const description = alert.isResolved ? `RESOLVED: ${alert.summary}` : `PROBLEM: ${formatProblem(alert)}`;
+    const description = alert.isResolved
+      ? `RESOLVED: ${alert.summary}`
+      : `PROBLEM: ${alert.summary.replace(/\.$/, '')}. Next: ${alert.nextStep}`;
     // Half of a character that was cut in two is invalid in JSON.
     const line = `\n${escapeLine(description)}`.slice(0, MAX_CHAT_LENGTH - title.length).replace(/\p{Cs}/gu, '');
     if ((parts.at(-1)?.text.length ?? Infinity) + line.length > MAX_CHAT_LENGTH)

@@ -1,16 +1,32 @@
 import { asAdministrator, type ServerDirectory, someOf } from '#cluster';
+import {
+  clusterRef,
+  createProblem,
+  findCrowdedWorkloads,
+  formatProblemLine,
+  formatRef,
+  type Problem,
+  quote,
+} from '#diagnosis';
+import { gatherPlacement } from '#diagnosis/gather';
 import { systemClock } from '#machinery';
-import { type Problem } from '#servers-api';
-import { summarizeVolumes, type VolumeSummary } from '#volumes/replicated';
+import { type VolumeSummary } from '#servers-api';
 import { findDifferences } from '../../cluster/settings/differences';
+import { summarizeVolumes } from '../../volumes/summary';
+import { type Findings } from './findings';
 import { attempt, type NodeReport, type Observations, observeCluster, type ServerReport } from './observations';
-import { findProblems, formatProblem } from './problems';
+import { findProblems } from './problems';
 
 /** The output of `nestor status --output json` on a server. */
 export interface ClusterStatus {
   readonly healthy: boolean;
+  /** The problems, as `nestor why` has them. Version 0.3.0 omits this field and `risks`. */
+  readonly causes?: readonly Problem[];
+  /** The same problems, one line each. */
   readonly problems: readonly string[];
-  /** What leaves the cluster healthy: harmless differences between the servers' settings, and replicas that share one machine. */
+  /** What works now, and leaves the cluster healthy: replicas that share one machine. */
+  readonly risks?: readonly Problem[];
+  /** The risks as lines, and harmless differences between the servers' settings. */
   readonly notes?: readonly string[];
   readonly servers: readonly ServerReport[];
   /** Servers and workers. */
@@ -21,35 +37,47 @@ export interface ClusterStatus {
 
 /** Asks every server and the API. What does not respond is one of the problems. */
 export async function clusterStatus(directory: ServerDirectory): Promise<ClusterStatus> {
-  const [observations, crowding] = await Promise.all([observeCluster(directory), describeCrowding(directory)]);
-  return summarizeCluster(observations, findProblems(observations, directory).problems, crowding);
+  const [observations, risks] = await Promise.all([observeCluster(directory), findRisks(directory)]);
+  return summarizeCluster(observations, findProblems(observations, directory), risks);
 }
 
-/** A note about workloads whose replicas share one machine. It lists all pods, so it is not among the observations that alerts repeat. */
-export async function describeCrowding({ root }: ServerDirectory): Promise<string[]> {
-  const [rules, { gatherPlacement }] = await Promise.all([import('#diagnosis'), import('#diagnosis/gather')]);
+/** Finds workloads whose replicas share one machine. It lists all pods, so it is not among the observations that alerts repeat. */
+export async function findRisks({ root }: ServerDirectory): Promise<Problem[]> {
   const snapshot = await attempt(() => asAdministrator({ dataDir: root }, gatherPlacement));
-  if ('error' in snapshot) return [`Cannot check whether replicas share one machine: ${snapshot.error}`];
-  const crowded = rules.findCrowdedWorkloads(snapshot);
-  const names = someOf(crowded.map(({ ref, node }) => `${rules.formatRef(ref)} in ${ref.namespace} (${node})`));
-  return crowded.length === 0 ? [] : [`All replicas share one machine: ${names}. Next: run nestor spread -A`];
+  const subject = clusterRef('workloads');
+  const severity = 'warning';
+  if ('error' in snapshot)
+    return [createProblem('workloads-unchecked', subject, {}, { severity, evidence: quote('error', snapshot.error) })];
+  const crowded = findCrowdedWorkloads(snapshot).map(
+    ({ ref, node }) => `${formatRef(ref)} in ${ref.namespace} (${node})`,
+  );
+  if (crowded.length === 0) return [];
+  return [createProblem('workloads-share-machines', subject, { workloads: someOf(crowded) }, { severity })];
 }
 
 export function summarizeCluster(
   { servers, api }: Observations,
-  problems: readonly Problem[],
-  notes: readonly string[],
+  { found }: Findings,
+  allRisks: readonly Problem[],
 ): ClusterStatus {
-  const { nodes = [], replicatedVolumes = [] } = 'error' in api ? {} : api;
-  const volumes = summarizeVolumes(
-    replicatedVolumes,
-    (node) => nodes.some(({ name, ready }) => name === node && ready),
-    systemClock.now(),
-  );
+  const { nodes = [], replicatedVolumes = [], pools = [] } = 'error' in api ? {} : api;
+  // A Node stays ready for some seconds after its server has fallen silent.
+  const isSilent = (node: string): boolean => servers.some((server) => server.name === node && 'error' in server);
+  const volumes = summarizeVolumes(replicatedVolumes, {
+    isReady: (node) => nodes.some(({ name, ready }) => name === node && ready) && !isSilent(node),
+    now: systemClock.now(),
+    pools: pools.map(({ metadata }) => metadata?.name ?? ''),
+  });
+  const causes = found.map(({ problem }) => problem);
+  // An API that is down is a problem already.
+  const risks = 'error' in api ? [] : allRisks;
+  const differences = findDifferences(servers.filter((server) => 'sections' in server)).notes;
   return {
-    healthy: problems.length === 0,
-    problems: problems.map(formatProblem),
-    notes: [...findDifferences(servers.filter((server) => 'sections' in server)).notes, ...notes],
+    healthy: causes.length === 0,
+    causes,
+    problems: causes.map((problem) => formatProblemLine(problem)),
+    risks,
+    notes: [...differences, ...risks.map((risk) => formatProblemLine(risk))],
     servers,
     nodes,
     ...(volumes.length > 0 && { replicatedVolumes: volumes }),

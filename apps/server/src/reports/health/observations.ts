@@ -11,6 +11,7 @@ import {
   serverPorts,
   storeAddressOf,
 } from '#cluster';
+import { createProblem, machineRef } from '#diagnosis';
 import {
   errorMessage,
   findCondition,
@@ -67,6 +68,8 @@ export interface NodeReport extends ServerAddress {
 
 /** What the servers, the store and the API say about a cluster. */
 export interface Observations {
+  /** The name of the server that has asked. */
+  readonly self: string;
   /** Sorted by name. */
   readonly servers: readonly ServerReport[];
   /** The store members that respond, by the name of their server. */
@@ -103,12 +106,13 @@ export async function observeCluster(directory: ServerDirectory): Promise<Observ
     return 'error' in status ? [] : [[server.name, status]];
   };
   const [servers, members, list, api] = await Promise.all([
-    Promise.all(known.map((server) => readServer(directory, server))),
+    Promise.all(known.map((server) => readServer(directory, server, self.name))),
     Promise.all(known.map(readMember)),
     attempt(() => new ServerMembers(directory, () => known).list()),
     attempt(() => readApi(directory, known)),
   ]);
   return {
+    self: self.name,
     servers: servers.sort((a, b) => a.name.localeCompare(b.name)),
     lineage: lineageOf(self.recoveries?.at(-1)),
     members: new Map(members.flat()),
@@ -125,16 +129,17 @@ export function attempt<T>(read: () => Promise<T>): Promise<T | Failure> {
   }));
 }
 
-async function readServer(directory: ServerDirectory, server: ServerAddress): Promise<ServerReport> {
+async function readServer(directory: ServerDirectory, server: ServerAddress, reference: string): Promise<ServerReport> {
   const start = systemClock.now();
   try {
     const options = { timeoutMs: RESPONSE_MS };
     const status = await askServer(directory, server.address, operations.supervisor.status, {}, options);
     const differenceMs = Math.max(start - status.time, status.time - systemClock.now());
     if (differenceMs <= MAX_CLOCK_DIFFERENCE_MS) return status;
-    const problem = `its clock differs from this machine's by ${Math.round(differenceMs / 1000)} s`;
-    const sections = { ...status.sections, clock: { lines: [], problems: [problem] } };
-    return { ...status, sections, problems: [...status.problems, problem] };
+    const params = { seconds: Math.round(differenceMs / 1000), reference };
+    const problem = createProblem('clock-differs', machineRef(server.name), params);
+    const clock = { lines: [], causes: [problem], problems: [problem.summary] };
+    return { ...status, sections: { ...status.sections, clock }, problems: [...status.problems, problem.summary] };
   } catch (error) {
     return { ...server, error: errorMessage(error) };
   }

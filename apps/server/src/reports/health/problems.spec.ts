@@ -1,6 +1,7 @@
 import { serverDirectory } from '#cluster';
+import { clusterRef, createProblem } from '#diagnosis';
 import { type ServerStatus } from '#servers-api/operations';
-import { type Observations } from './observations';
+import { type NodeReport, type Observations } from './observations';
 import { findProblems } from './problems';
 
 const member = { leader: 1n, size: 79, errors: [] };
@@ -14,31 +15,69 @@ function server(name: string, more: Partial<ServerStatus> = {}): ServerStatus {
 
 function find(seen: Partial<Observations>) {
   const api = { nodes: [], unavailableApis: [], volumes: [] };
-  const healthy = { servers: [server('a')], members: new Map([['a', member]]), learners: [], api };
-  return findProblems({ ...healthy, ...seen }, serverDirectory('/data'));
+  const healthy = { self: 'a', servers: [server('a')], members: new Map([['a', member]]), learners: [], api };
+  const { found, unchecked } = findProblems({ ...healthy, ...seen }, serverDirectory('/data'));
+  const problems = found.map(({ problem }) => problem);
+  const commands = problems.flatMap(({ steps }) =>
+    steps.map(({ machine, command }) => [machine ? `${machine}:` : [], command].flat().join(' ')),
+  );
+  return { keys: found.map(({ key }) => key), problems, commands, unchecked };
 }
 
-const node = { name: 'a', address: '', ready: true, message: '', pressure: ['DiskPressure'] };
-const volumes = ['a', 'b', 'c'].map((name) => ({ name, node: name, path: '', isBound: name !== 'c' }));
+const node = { name: 'a', address: '', ready: true, message: '', pressure: [] };
+const withNodes = (...nodes: NodeReport[]) => ({ api: { nodes, unavailableApis: [], volumes: [] } });
+const volumes = ['a', 'b', 'c'].map((name) => ({ name, node: name, claim: 'x/y', path: '', isBound: name !== 'c' }));
 const exited = { name: 'store', restarts: 3, problem: 'it exited' } as const;
+const full = new Map([['a', { ...member, size: 100, errors: ['memberID:1 alarm:NOSPACE '] }]]);
+const raiseQuota = 'nestor server config set components.store.STORE_QUOTA_BYTES=200';
 
-it.each<[string, Partial<Observations>]>([
-  ['df -h', { api: { nodes: [node], unavailableApis: [], volumes: [] } }],
-  ['restore <backup> --node b', { api: { nodes: [{ ...node, pressure: [] }], unavailableApis: [], volumes } }],
+it.each<[string, Partial<Observations>, string[]]>([
+  ['node-pressure', withNodes({ ...node, pressure: ['DiskPressure'] }), []],
   [
-    'kubectl delete node a',
-    { api: { nodes: [{ ...node, pressure: [], isFormerServer: true }], unavailableApis: [], volumes: [] } },
+    'volumes-stranded',
+    { api: { nodes: [node], unavailableApis: [], volumes } },
+    ['nestor server backup restore <backup> --node b --to-node a --overwrite'],
   ],
   [
-    'kubectl delete node b',
-    { api: { nodes: [{ ...node, name: 'b', ready: false, pressure: [] }], unavailableApis: [], volumes: [] } },
+    'server-not-rejoined',
+    withNodes({ ...node, name: 'b', isFormerServer: true }),
+    ['b: nestor server repair', 'kubectl delete node b'],
   ],
-  ['STORE_QUOTA_BYTES=200', { members: new Map([['a', { ...member, size: 80 }]]) }],
-  ['alarm disarm', { members: new Map([['a', { ...member, errors: ['memberID:1 alarm:NOSPACE '] }]]) }],
-  ['nestor server repair', { servers: [server('a'), server('b', { processes: [exited] })] }],
-  ['nestor server remove b', { servers: [server('a'), down('b')] }],
-])('names %s as the next step', (command, seen) => {
-  expect(find(seen).problems.map(({ nextStep }) => nextStep)).toEqual([expect.stringContaining(command)]);
+  ['node-not-ready', withNodes({ ...node, name: 'b', ready: false }), ['kubectl delete node b']],
+  ['node-not-ready', withNodes({ ...node, ready: false }), []],
+  ['store-nearly-full', { members: new Map([['a', { ...member, size: 80 }]]) }, [raiseQuota]],
+  ['store-full', { members: full }, [raiseQuota]],
+  [
+    'process-not-ready',
+    { servers: [server('a'), server('b', { processes: [exited], logs: '/other' })] },
+    ['b: tail -n 50 /other/store.log'],
+  ],
+  [
+    'server-unreachable',
+    { servers: [server('a'), down('b')], ...withNodes({ ...node, name: 'b', ready: false }) },
+    ['b: systemctl restart nestor-server', 'nestor server remove b'],
+  ],
+  ['server-unreachable', { servers: [down('a'), server('b')] }, ['a: systemctl restart nestor-server']],
+])('reports %s once, with the steps that fit the cluster', (id, seen, commands) => {
+  expect(find(seen)).toMatchObject({ problems: [{ id }], commands });
+});
+
+it.each([
+  ['no server has them ready', undefined, { id: 'component-down', object: { name: 'controllers' } }],
+  [
+    'another server has them ready',
+    [{ name: 'controllers', restarts: 0 }] as const,
+    { id: 'process-not-ready', object: { name: 'a' } },
+  ],
+])('reports controllers that hang, if %s', (_, other, problem) => {
+  const hanging = { name: 'controllers', pid: 7, restarts: 0, problem: 'its health check timed out' } as const;
+  const servers = [server('a', { processes: [hanging] }), server('b', { processes: other ?? [] })];
+  expect(find({ servers }).problems).toMatchObject([problem]);
+});
+
+it('does not blame the controllers for a full store', () => {
+  const waiting = { name: 'controllers', pid: 7, restarts: 0, problem: 'it does not lead' } as const;
+  expect(find({ servers: [server('a', { processes: [waiting] })], members: full }).keys).toEqual(['store/alarm']);
 });
 
 it('reports a lost majority first, without its symptoms', () => {
@@ -46,45 +85,57 @@ it('reports a lost majority first, without its symptoms', () => {
     processes: [{ name: 'store', pid: 1, restarts: 1, problem: 'no leader' }],
     sections: { backup: { lines: [], problems: ['cannot read'], isUnread: true } },
   });
-  const { problems, unchecked } = find({
+  const { keys, commands, unchecked } = find({
     servers: [survivor, down('b'), down('c')],
     members: new Map([['a', { ...member, leader: 0n }]]),
     api: { error: 'timed out' },
   });
-  expect(problems.map(({ id }) => id)).toEqual(['store/majority', 'unreachable/b', 'unreachable/c']);
-  expect(problems[0]?.nextStep).toContain('nestor server recover');
+  expect(keys).toEqual(['store/majority', 'unreachable/b', 'unreachable/c']);
+  expect(commands.slice(0, 2)).toEqual(['b: systemctl restart nestor-server', 'a: nestor server recover']);
+  expect(commands.join()).not.toContain('remove');
   expect(unchecked).toEqual(expect.arrayContaining(['nodes/', 'backup/']));
 });
 
+/** As version 0.3.0 reports it. */
 const damaged = (name: string) =>
   server(name, {
     processes: [exited],
     sections: { membership: { lines: [], problems: ['damaged'], nextStep: 'repair', isStoreDamaged: true } },
   });
+const fromBackup = 'a: nestor server recover --from-backup <backup>';
+const startC = 'c: systemctl restart nestor-server';
 
 it.each([
-  ['no store is intact', [damaged('a'), damaged('b'), damaged('c')], /^run nestor server recover --from-backup/],
-  ['one store is intact', [damaged('a'), server('b'), damaged('c')], /^run nestor server recover on b$/],
-  ['a majority may be intact', [damaged('a'), server('b'), down('c')], /^start the servers .* recover on b$/],
-  ['the last intact store may be down', [damaged('a'), damaged('b'), down('c')], /^start the servers .*--from-backup/],
-])('advises no repair without a majority, if %s', (_, servers, step) => {
+  ['no store is intact', [damaged('a'), damaged('b'), damaged('c')], [fromBackup]],
+  ['one store is intact', [damaged('a'), server('b'), damaged('c')], ['b: nestor server recover']],
+  ['a majority may be intact', [damaged('a'), server('b'), down('c')], [startC, 'b: nestor server recover']],
+  ['the last intact store may be down', [damaged('a'), damaged('b'), down('c')], [startC, fromBackup]],
+])('advises no repair without a majority, if %s', (_, servers, expected) => {
   const responding = servers.filter((one) => 'processes' in one && one.processes.length === 0);
   const members = new Map(responding.map(({ name }) => [name, { ...member, leader: 0n }]));
-  const { problems } = find({ servers, members, api: { error: 'timed out' } });
-  const steps = problems.filter(({ id }) => !id.startsWith('unreachable/')).map(({ nextStep }) => nextStep);
-  expect([...new Set(steps)]).toEqual([expect.stringMatching(step)]);
+  const { commands } = find({ servers, members, api: { error: 'timed out' } });
+  expect([...new Set(commands)]).toEqual(expected);
 });
 
 it('advises the repair of a damaged store once, while the others have a leader', () => {
-  expect(find({ servers: [server('a'), damaged('b')] }).problems).toMatchObject([{ nextStep: 'repair' }]);
+  expect(find({ servers: [server('a'), damaged('b')] }).commands).toEqual(['b: nestor server repair']);
 });
 
-it('reports a failed backup once for all servers, with an ID that outlasts the next attempt', () => {
-  const failing = (text: string) =>
-    find({ servers: ['a', 'b'].map((name) => server(name, { sections: { backup: { lines: [], problems: [text] } } })) })
-      .problems;
-  const [first] = failing('the backup of 2027-01-01T03:00:00Z on a failed: timeout');
-  expect(failing('the backup of 2027-01-01T04:00:00Z on b failed: refused')).toMatchObject([{ id: first?.id }]);
+it('quotes the sentences of a server of version 0.3.0', () => {
+  const sections = { firewall: { lines: [], problems: ['the firewall is gone'], nextStep: 'wait' } };
+  expect(find({ servers: [server('a', { sections })] }).problems).toMatchObject([
+    { id: 'older-server-reports', evidence: [{ text: 'the firewall is gone' }, { text: 'next: wait' }] },
+  ]);
+});
+
+it('reports a failed backup once for all servers, with a key that outlasts the next attempt', () => {
+  const failing = (time: string, machine: string) => {
+    const causes = [createProblem('backup-failed', clusterRef('backups'), { time, machine })];
+    const sections = { backup: { lines: [], problems: ['failed'], causes } };
+    return find({ servers: ['a', 'b'].map((name) => server(name, { sections })) }).keys;
+  };
+  expect(failing('2027-01-01T03:00:00Z', 'a')).toHaveLength(1);
+  expect(failing('2027-01-01T04:00:00Z', 'b')).toEqual(failing('2027-01-01T03:00:00Z', 'a'));
 });
 
 it('compares shared settings, and ignores keys of one machine and servers of older versions', () => {
@@ -93,45 +144,39 @@ it('compares shared settings, and ignores keys of one machine and servers of old
   const { problems } = find({
     servers: [server('a', report({ digests })), server('b', report({ digests: {} })), server('c')],
   });
-  expect(problems.map(({ summary }) => summary)).toEqual(['logLevel in cluster.yaml differs between (a) and (b)']);
+  expect(problems).toMatchObject([{ id: 'settings-differ', params: { key: 'logLevel', groups: '(a), (b)' } }]);
 });
 
 it.each([
-  ['logLevel', 'run nestor server config set logLevel=<value>'],
-  ['components.gateway.ENCRYPTION_PROVIDER_CONFIG', 'give it the same value in cluster.yaml'],
-])('advises a step that works if servers differ in %s', (key, advice) => {
+  ['logLevel', ['nestor server config set logLevel=<value>']],
+  ['components.gateway.ENCRYPTION_PROVIDER_CONFIG', []],
+])('advises only a command that works if servers differ in %s', (key, commands) => {
   const servers = ['a', 'b'].map((name) =>
     server(name, { sections: { settings: { lines: [], problems: [], details: { digests: { [key]: name } } } } }),
   );
-  expect(find({ servers }).problems).toMatchObject([{ nextStep: expect.stringContaining(advice) }]);
+  expect(find({ servers })).toMatchObject({ keys: [`differences/${key}`], commands });
 });
 
 it.each([
   [31, 'the CA is down', false, []],
-  [29, 'the CA is down', false, ['its renewal fails: the CA is down']],
+  [29, 'the CA is down', false, [{ id: 'domain-certificate-failing', evidence: [{ text: 'the CA is down' }] }]],
   [29, undefined, false, []],
-  [13, undefined, false, ['shop/tls expires at']],
-  [-1, undefined, true, ['shop/tls expired at']],
-])('judges a TLS certificate with %d days left and the problem %s', (days, problem, isForeign, summaries) => {
+  [13, undefined, false, [{ id: 'domain-certificate-overdue', severity: 'warning' }]],
+  [-1, undefined, true, [{ id: 'domain-certificate-foreign', severity: 'critical' }]],
+])('judges a TLS certificate with %d days left and the problem %s', (days, problem, isForeign, expected) => {
   const inDays = (count: number): string => new Date(Date.now() + count * 86_400_000).toISOString();
   const certificate = { serialNumber: '1', renewAt: inDays(days - 30), notAfter: inDays(days), isForeign };
   const spec = { namespace: 'shop', secretName: 'tls', hosts: [], directory: '', email: '' };
-  const api = {
-    nodes: [],
-    unavailableApis: [],
-    volumes: [],
-    certificates: [{ spec, status: { certificate, problem } }],
-  };
-  expect(find({ api }).problems.map(({ summary }) => summary)).toEqual(
-    summaries.map((text): unknown => expect.stringContaining(text)),
-  );
+  const api = { ...withNodes().api, certificates: [{ spec, status: { certificate, problem } }] };
+  expect(find({ api }).problems).toMatchObject(expected);
 });
 
 it('names a claim that is beyond its size', () => {
   const claim = { name: 'shop/data', uid: 'u', volume: 'v', diskUsage: { reason: 'BeyondSize', message: 'too large' } };
   const none = { readyNodes: [], persistentVolumes: [], replicatedVolumes: [], localRecords: {}, unknownCopies: {} };
-  const api = { nodes: [], unavailableApis: [], volumes: [], claims: { ...none, claims: [claim] } };
-  expect(find({ api }).problems).toEqual([
-    { id: 'volumes/v/BeyondSize', summary: 'too large', nextStep: 'run nestor why pvc/data -n shop' },
-  ]);
+  const api = { ...withNodes().api, claims: { ...none, claims: [claim] } };
+  expect(find({ api })).toMatchObject({
+    keys: ['volumes/v/BeyondSize'],
+    problems: [{ id: 'claim-beyond-size', object: { namespace: 'shop', name: 'data' } }],
+  });
 });

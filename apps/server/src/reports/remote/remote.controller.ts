@@ -1,5 +1,6 @@
 import { type Readable } from 'node:stream';
 import { Controller } from '@nestjs/common';
+import { type Problem } from '#diagnosis';
 import { type BackupList, type Caller, type ServerList, type VolumeList } from '#servers-api';
 import { type ActionRequest, operations } from '#servers-api/operations';
 import { Operation } from '../../machine/api/operation';
@@ -18,6 +19,11 @@ export class RemoteController {
   @Operation(operations.remote.servers)
   servers(): Promise<ServerList> {
     return this.reports.servers.get();
+  }
+
+  @Operation(operations.remote.problems)
+  problems(): Promise<readonly Problem[]> {
+    return this.reports.problems.get();
   }
 
   @Operation(operations.remote.backups)

@@ -2,12 +2,14 @@ import { Inject, Injectable } from '@nestjs/common';
 import { type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { asAdministrator, readKnownServers } from '#cluster';
+import { formatProblemLine } from '#diagnosis';
 import {
   type DeepReadonly,
   isConditionTrue,
   objectKey,
   scaleTimeout,
   Semaphore,
+  SharedRead,
   systemClock,
   unlessAborted,
 } from '#machinery';
@@ -15,12 +17,13 @@ import { type Caller, type ServerList, type VolumeList } from '#servers-api';
 import { type DisksReport, operations } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
 import { isBackupOf } from '../../backups/backup-catalog';
+import { type BackupDetails } from '../../backups/backup-state';
 import { listOnServers } from '../../backups/list-on-servers';
-import { type ClusterStatus, describeCrowding, summarizeCluster } from '../health/cluster-status';
+import { type ClusterStatus, findRisks, summarizeCluster } from '../health/cluster-status';
+import { toText } from '../health/findings';
 import { observeCluster } from '../health/observations';
 import { findProblems } from '../health/problems';
 import { LocalServer, LOGGER } from '../../machine/local-server';
-import { SharedRead } from '../../machine/shared-read';
 import { askServer } from '../../machine/supervisor-client';
 import { readClaimFacts } from '../../volumes/unclaimed/read-claim-facts';
 import { findUnclaimedData } from '../../volumes/unclaimed/unclaimed-data';
@@ -33,15 +36,20 @@ const PARALLEL_MACHINES = 32;
 /** Collects the lists of the servers' API from all machines. */
 @Injectable()
 export class ReportsService {
-  readonly servers = new SharedRead(KEEP_MS, () => this.readServers());
+  readonly servers = new SharedRead(0, () => this.readServers());
   readonly volumes = new SharedRead(KEEP_MS, () => this.readVolumes());
   readonly backups = new SharedRead(KEEP_MS, async () => {
     const { items, warnings } = await listOnServers(this.local);
     // Clusters can share a location.
     return { items: items.filter(({ name }) => isBackupOf(this.local.cluster.name, name)), warnings };
   });
+  readonly problems = new SharedRead(0, async () => {
+    const { found } = findProblems(await this.observations.get(), this.local.directory);
+    return found.map(({ problem }) => problem);
+  });
+  private readonly observations = new SharedRead(KEEP_MS, () => observeCluster(this.local.directory));
   private readonly disks = new SharedRead(KEEP_MS, () => this.withApi((client) => this.readDisks(client)));
-  private readonly crowding = new SharedRead(10 * KEEP_MS, () => describeCrowding(this.local.directory));
+  private readonly risks = new SharedRead(10 * KEEP_MS, () => findRisks(this.local.directory));
   private readonly namespaces = new SharedRead(KEEP_MS, () => this.withApi((api) => api.list(resources.namespaces)));
 
   constructor(
@@ -57,31 +65,37 @@ export class ReportsService {
 
   /** Call it when an action has changed something. */
   expire(): void {
-    for (const list of [this.servers, this.volumes, this.backups, this.namespaces]) list.expire();
+    for (const list of [this.observations, this.servers, this.volumes, this.backups, this.namespaces]) list.expire();
   }
 
   private async readServers(): Promise<ServerList & { readonly status: ClusterStatus }> {
     const { directory } = this.local;
     // The observations say why the API fails. The gateway can still authorize this request then.
     const reading = unlessAborted(AbortSignal.timeout(2 * DISKS_MS), () => this.disks.get()).catch(() => new Map());
-    const [seen, disks, crowding] = await Promise.all([observeCluster(directory), reading, this.crowding.get()]);
-    const { problems } = findProblems(seen, directory);
-    const status = summarizeCluster(seen, problems, crowding);
+    const [seen, disks, risks] = await Promise.all([this.observations.get(), reading, this.risks.get()]);
+    const findings = findProblems(seen, directory);
+    const status = summarizeCluster(seen, findings, risks);
     // Viewers could guess a password from the digest of its setting.
     const servers = status.servers.map((server) => {
       if ('error' in server) return server;
       const { lines = [], problems: own = [] } = server.sections['settings'] ?? {};
       return { ...server, sections: { ...server.sections, settings: { lines, problems: own } } };
     });
-    const [items, nextCertificate] = [describeMachines(seen, disks), findNextCertificate(seen)];
-    const notes = seen.servers.flatMap((server) =>
-      'error' in server ? [] : ['backup', 'alerts'].flatMap((name) => server.sections[name]?.lines ?? []),
+    const reports = seen.servers.filter((server) => 'sections' in server);
+    const notes = reports.flatMap(({ sections }) =>
+      ['backup', 'alerts'].flatMap((name) => sections[name]?.lines ?? []),
+    );
+    const [backups] = reports.flatMap(
+      ({ sections }) => (sections['backup']?.details as BackupDetails | undefined) ?? [],
     );
     return {
-      items,
-      problems,
-      notes: [...new Set(notes), ...crowding],
-      nextCertificate,
+      items: describeMachines(seen, disks),
+      causes: findings.found.map(({ problem }) => problem),
+      problems: findings.found.map(toText),
+      notes: [...new Set(notes), ...(status.risks ?? []).map((risk) => formatProblemLine(risk))],
+      nextBackupAt: backups?.nextAt,
+      hasAlerts: this.local.config.options.alertUrlFile !== undefined,
+      nextCertificate: findNextCertificate(seen),
       status: { ...status, servers },
     };
   }

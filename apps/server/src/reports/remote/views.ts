@@ -1,6 +1,14 @@
-import { type BackupList, type Machine, type ServerList, type UnclaimedData, type Volume } from '#servers-api';
+import {
+  type BackupList,
+  type Machine,
+  type ServerList,
+  type UnclaimedData,
+  type Volume,
+  type VolumeSummary,
+} from '#servers-api';
 import { type DisksReport } from '#servers-api/operations';
-import { freeBytesIn, storageBytes, summarizeVolumes, type VolumeSummary } from '#volumes/replicated';
+import { freeBytesIn, storageBytes } from '#volumes/replicated';
+import { summarizeVolume, surroundingsIn } from '../../volumes/summary';
 import { type Observations } from '../health/observations';
 import { listSnapshots } from '../../volumes/commands/claim-snapshots';
 import { type ClaimFacts, claimTimeOf, whyBlocked } from '../../volumes/unclaimed/unclaimed-data';
@@ -29,6 +37,7 @@ export function describeMachines({ servers, api }: Observations, reports: DiskRe
       ...('error' in machine
         ? { problem: machine.error }
         : { version: machine.version, problem: node?.ready === false ? node.message : undefined }),
+      isSilent: 'error' in machine || ('ready' in machine && !machine.ready) || undefined,
       components: 'processes' in machine ? machine.processes : [],
       disks: (reports.get(name)?.disks ?? []).map((disk) =>
         pool && disk.name === 'pool'
@@ -51,26 +60,22 @@ export function findNextCertificate({ servers, api }: Observations): ServerList[
 
 /** The volumes that have a claim, sorted by it. */
 export function describeVolumes(facts: ClaimFacts, reports: DiskReports, now: number): Volume[] {
-  const isReady = (node: string): boolean => facts.readyNodes.includes(node);
+  const surroundings = surroundingsIn(facts, now);
   const replicated = new Map(facts.replicatedVolumes.map((volume) => [volume.metadata.name, volume]));
   const nodes = Object.keys(facts.localRecords);
   const volumes = facts.claims.flatMap((claim): Volume[] => {
     const { name, volume = '', size, diskUsage } = claim;
     const object = replicated.get(volume);
-    if (object !== undefined)
-      return summarizeVolumes([object], isReady, now).map((summary) => ({
-        ...summary,
-        claim: name,
-        kind: 'replicated',
-        isPrimaryReady: isReady(summary.primary),
-        snapshots: listSnapshots(object),
-        problem: summary.problem ?? findSizeProblem(summary, size),
-        hasLoss: (object.spec.losses ?? []).length > 0,
-      }));
+    if (object !== undefined) {
+      const summary = summarizeVolume(object, surroundings);
+      const problem = summary.problem ?? findSizeProblem(summary, size);
+      const hasLoss = (object.spec.losses ?? []).length > 0;
+      return [{ ...summary, claim: name, kind: 'replicated', snapshots: listSnapshots(object), problem, hasLoss }];
+    }
     const primary = nodes.find((node) => Object.hasOwn(facts.localRecords[node]!, volume));
     if (primary === undefined) return [];
     const usage = { bytes: storageBytes(size), usedBytes: reports.get(primary)?.volumeBytes?.[volume] };
-    const copies = { primary, isPrimaryReady: isReady(primary), standbys: [], snapshots: [] };
+    const copies = { primary, isPrimaryReady: surroundings.isReady(primary), standbys: [], snapshots: [] };
     const problem = whyBlocked(claim, facts) ?? diskUsage?.message;
     return [{ claim: name, volume, kind: 'local', ...usage, ...copies, problem }];
   });

@@ -1,6 +1,8 @@
 import { Controller } from '@nestjs/common';
 import { readCopiesReport } from '#images/uploads';
-import { operations, type ServerStatus, type StatusSection } from '#servers-api/operations';
+import { operations, type ServerStatus } from '#servers-api/operations';
+import { Lifetime } from '../../machine/lifetime';
+import { describeFailure, type ModuleStatus } from '../../machine/module-status';
 import { AlertsService } from '../alerts/alerts.service';
 import { Operation } from '../../machine/api/operation';
 import { BackupService } from '../../backups/backup.service';
@@ -31,6 +33,7 @@ export class StatusController {
     private readonly alerts: AlertsService,
     private readonly firewall: FirewallService,
     private readonly dashboard: DashboardDomain,
+    private readonly lifetime: Lifetime,
   ) {}
 
   @Operation(operations.supervisor.status)
@@ -47,18 +50,17 @@ export class StatusController {
       alerts,
       firewall: this.firewall,
       dashboard: this.dashboard,
+      tasks: { status: () => ({ lines: [], problems: this.lifetime.listTaskProblems(this.local.self.name) }) },
       images: { status: () => this.imageStatus() },
     };
     return serverStatus(this.local, this.supervisor.status(), sources);
   }
 
-  private async imageStatus(): Promise<StatusSection> {
+  private async imageStatus(): Promise<ModuleStatus> {
     const report = await readCopiesReport(this.local.directory.uploads);
     return {
       lines: report?.images ? [`uploaded images: ${report.images}`] : [],
-      problems: report?.problems ?? [],
-      nextStep:
-        'start the server that has the image, free disk space, or upload the image again with nestor image load',
+      problems: describeFailure('uploaded-image-missing', this.local.self.name, ...(report?.problems ?? [])),
     };
   }
 }

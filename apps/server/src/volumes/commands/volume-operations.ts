@@ -1,9 +1,10 @@
 import { type AdministratorOptions, asAdministrator } from '#cluster';
 import { formatKey, jsonEquals, systemClock } from '#machinery';
 import { type PlanFlags, runPlan } from '#plans';
-import { type UnclaimedData } from '#servers-api';
+import { type UnclaimedData, type VolumeSummary } from '#servers-api';
 import { type Dialog } from '#terminal';
-import { type ReplicatedVolume, summarizeVolumes, type VolumeSummary } from '#volumes/replicated';
+import { type ReplicatedVolume } from '#volumes/replicated';
+import { summarizeVolumes, surroundingsIn } from '../summary';
 import { readClaimFacts } from '../unclaimed/read-claim-facts';
 import { findUnclaimedData } from '../unclaimed/unclaimed-data';
 import { parseClaim } from '../objects/claim-name';
@@ -37,7 +38,7 @@ export class VolumeOperations {
   async list(): Promise<{ volumes: VolumeSummary[]; unclaimed: UnclaimedData[] }> {
     const facts = await asAdministrator(this.cluster, (client) => readClaimFacts(client));
     const live = facts.replicatedVolumes.filter(({ spec }) => !spec.isDeleted && spec.deletedAt === undefined);
-    const volumes = summarizeVolumes(live, (node) => facts.readyNodes.includes(node), systemClock.now());
+    const volumes = summarizeVolumes(live, surroundingsIn(facts, systemClock.now()));
     return { volumes, unclaimed: findUnclaimedData(facts) };
   }
 

@@ -12,7 +12,7 @@ import { DatabaseVolume } from './database-volume';
 jest.mock('#host', () => ({ ...jest.requireActual<object>('#host'), runProgram: jest.fn() }));
 jest.mock('#postgres', () => ({ endLocalServer: jest.fn() }));
 jest.mock('./mounter', () => ({ isMountPoint: async () => mounted !== undefined }));
-jest.mock('../pool/pool-files', () => ({ poolPaths: () => ({ databaseMount: folder }) }));
+jest.mock('../../machine/pool-paths', () => ({ poolPaths: () => ({ databaseMount: folder }) }));
 
 const GiB = 2 ** 30;
 let root: string;

@@ -3,12 +3,13 @@ import { statfs } from 'node:fs/promises';
 import { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
-import { errorMessage, formatBytes, systemClock } from '#machinery';
+import { formatBytes, systemClock } from '#machinery';
 import { tryProgram } from '#host';
 import { type Logger } from '#telemetry';
 import { essentialSubvolumes, historyOf, reservedBytes } from '#volumes/replicated';
 import { Lifetime } from '../../machine/lifetime';
 import { LocalServer, LOGGER } from '../../machine/local-server';
+import { type RepeatedTask } from '../../machine/repeated-task';
 import { ReplicationBandwidth } from './bandwidth';
 import { type OpenPool, PoolService } from './pool.service';
 import { BtrfsError, sendSnapshot } from '../pool/btrfs';
@@ -23,14 +24,13 @@ const MEASURE_MS = 300_000;
 /** The slow work on a pool: it keeps space free, and finds standby copies that can no longer be read. */
 @Injectable()
 export class PoolHousekeeper implements OnApplicationBootstrap {
-  /** By task. */
-  readonly errors: Partial<Record<'makeRoom' | 'verify', string>> = {};
   /** The volumes that use more than they have reserved, while the pool is short of space. */
   readonly overdrawn = new Set<string>();
   /** The volumes could not all grow to their sizes. */
   isShort = false;
   /** Why a full disk would harm this pool. */
   risk: string | undefined;
+  private tasks: readonly RepeatedTask[] = [];
 
   constructor(
     private readonly local: LocalServer,
@@ -40,15 +40,20 @@ export class PoolHousekeeper implements OnApplicationBootstrap {
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
+  /** Why the last run of a task has failed. It goes into the status of the VolumePool. */
+  get error(): string | undefined {
+    return this.tasks.find(({ failure }) => failure)?.failure?.message;
+  }
+
   onApplicationBootstrap(): void {
-    const repeat = async (task: 'makeRoom' | 'verify', run: (pool: OpenPool) => Promise<void>): Promise<void> => {
-      while (!this.lifetime.signal.aborted) {
-        if (this.pool.open) this.errors[task] = await run(this.pool.open).then(() => undefined, errorMessage);
-        await this.lifetime.pause(PAUSE_MS);
-      }
+    const repeat = (name: string, work: (pool: OpenPool) => Promise<void>): RepeatedTask => {
+      const run = async (): Promise<void> => this.pool.open && work(this.pool.open);
+      return this.lifetime.repeat({ name, pauseMs: PAUSE_MS, run, isReportedByOwner: true });
     };
-    this.lifetime.track(repeat('makeRoom', (pool) => this.makeRoom(pool)));
-    this.lifetime.track(repeat('verify', (pool) => this.verify(pool)));
+    this.tasks = [
+      repeat('pool-room', (pool) => this.makeRoom(pool)),
+      repeat('pool-verification', (pool) => this.verify(pool)),
+    ];
   }
 
   /**

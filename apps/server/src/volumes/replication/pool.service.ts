@@ -29,6 +29,10 @@ export class PoolService implements OnApplicationBootstrap {
   readonly passes = new VolumeEventCounter();
   /** A tick starts a pass. */
   readonly requests = new VolumeEventCounter();
+  /** The count of `requests` at the start of the last pass. */
+  private seenRequests = 0;
+  /** When the next periodic pass is due, in monotonic time. */
+  private dueAt = 0;
 
   constructor(
     private readonly local: LocalServer,
@@ -38,9 +42,16 @@ export class PoolService implements OnApplicationBootstrap {
   ) {}
 
   onApplicationBootstrap(): void {
-    this.lifetime.track(this.api.follow(() => this.requests.tick()));
-    this.lifetime.track(this.run());
-    this.lifetime.track(this.adaptQuotas());
+    const { lifetime } = this;
+    this.api.follow(() => this.requests.tick());
+    lifetime.repeat({
+      name: 'pool-pass',
+      pauseMs: () => this.dueAt - systemClock.monotonic(),
+      pause: (ms) => this.requests.after(this.seenRequests, ms, lifetime.signal),
+      run: () => this.run(),
+    });
+    // A pod can use up the headroom of a small volume long before the next pass.
+    lifetime.repeat({ name: 'volume-quotas', pauseMs: QUOTA_CHECK_MS, run: () => this.adaptQuotas() });
   }
 
   /** @throws UserError */
@@ -49,27 +60,23 @@ export class PoolService implements OnApplicationBootstrap {
     throw new UserError(`the pool of ${this.local.self.name} is not open: ${this.error ?? 'the server is starting'}`);
   }
 
+  /** Keeps its error, which goes into the status of the VolumePool. */
   private async run(): Promise<void> {
-    const { signal } = this.lifetime;
-    for (let dueAt = 0; !signal.aborted;) {
-      const [seen, now] = [this.requests.count, systemClock.monotonic()];
-      // Timers may fire a little early.
-      const isDue = now + 10 >= dueAt;
-      if (isDue) dueAt = now + replicated.intervalMs;
-      this.error = await this.pass(isDue)
-        .finally(() => checkWritable(this.local.directory))
-        .then(() => undefined, errorMessage);
-      this.passes.tick();
-      await this.requests.after(seen, dueAt - systemClock.monotonic(), signal);
-    }
+    this.seenRequests = this.requests.count;
+    const now = systemClock.monotonic();
+    // Timers may fire a little early.
+    const isDue = now + 10 >= this.dueAt;
+    if (isDue) this.dueAt = now + replicated.intervalMs;
+    this.error = await this.pass(isDue)
+      .finally(() => checkWritable(this.local.directory))
+      .then(() => undefined, errorMessage);
+    this.passes.tick();
   }
 
-  /** A pod can use up the headroom of a small volume long before the next pass. */
-  private async adaptQuotas(): Promise<void> {
-    while (!this.lifetime.signal.aborted) {
-      this.open?.disk.quotas.adapt().catch((err: unknown) => this.logger.warn({ err }, 'cannot measure a volume'));
-      await this.lifetime.pause(QUOTA_CHECK_MS);
-    }
+  /** Does not wait for the measurements, so that a slow volume delays no other. */
+  private adaptQuotas(): Promise<void> {
+    this.open?.disk.quotas.adapt().catch((err: unknown) => this.logger.warn({ err }, 'cannot measure a volume'));
+    return Promise.resolve();
   }
 
   private async pass(isDue: boolean): Promise<void> {

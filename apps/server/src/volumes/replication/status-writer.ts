@@ -60,7 +60,7 @@ export class VolumeStatusWriter implements OnApplicationBootstrap {
   }
 
   private async writePool(client: ObjectClient): Promise<void> {
-    const { open, error = this.housekeeper.errors.makeRoom ?? this.housekeeper.errors.verify } = this.pool;
+    const { open, error = this.housekeeper.error } = this.pool;
     const { blocks = 0, bsize = 0 } = open === undefined ? {} : await statfs(open.disk.root);
     const known = this.api.names();
     const unknownVolumes = [...(open?.disk.inventory.keys() ?? [])].filter((name) => !known.has(name));

@@ -8,6 +8,7 @@ import { type Logger } from '#telemetry';
 import { type ReplicatedVolume, replicatedVolumes, wellFormed } from '#volumes/replicated';
 import { Lifetime } from '../../machine/lifetime';
 import { LocalServer, LOGGER } from '../../machine/local-server';
+import { type RepeatedTask } from '../../machine/repeated-task';
 import { installObjects, installSnapshotApi } from './install';
 
 const CHECK_MS = 2_000;
@@ -22,6 +23,9 @@ export class VolumeApi {
   private stored: () => readonly Stored<ReplicatedVolume>[] = () => [];
   /** Undefined while the API is down. */
   client: ObjectClient | undefined;
+  private task: RepeatedTask | undefined;
+  /** Since the watch last worked. */
+  private attempts = 0;
 
   constructor(
     private readonly local: LocalServer,
@@ -34,21 +38,13 @@ export class VolumeApi {
     return new Set(this.stored().map(({ metadata }) => metadata.name));
   }
 
-  /** Resolves when the supervisor stops. Calls `onChange` when a spec may have changed. */
-  async follow(onChange: () => void): Promise<void> {
-    for (
-      let failures = 0;
-      !this.lifetime.signal.aborted;
-      await this.lifetime.pause(Math.min(MAX_RETRY_MS, CHECK_MS + 250 * failures))
-    ) {
-      try {
-        await this.watch(onChange);
-        failures = 0;
-      } catch (error) {
-        // The first attempts fail while the gateway starts.
-        this.logger[++failures === 20 ? 'warn' : 'debug']({ err: error }, 'cannot read the replicated volumes');
-      }
-    }
+  /** Watches until the supervisor stops. Calls `onChange` when a spec may have changed. */
+  follow(onChange: () => void): void {
+    this.task = this.lifetime.repeat({
+      name: 'volume-watch',
+      pauseMs: () => Math.min(MAX_RETRY_MS, CHECK_MS + 250 * this.attempts),
+      run: () => this.watch(onChange),
+    });
   }
 
   private async install(client: ObjectClient): Promise<void> {
@@ -62,6 +58,7 @@ export class VolumeApi {
 
   /** Ends when the watch fails. A new one has current credentials, and starts sooner than the informer's back-off would allow. */
   private async watch(onChange: () => void): Promise<void> {
+    this.attempts++;
     const { signal } = this.lifetime;
     const effects = { clock: systemClock, random: Math.random };
     const access = await readCredentials({ dataDir: this.local.directory.root });
@@ -76,6 +73,9 @@ export class VolumeApi {
       this.stored = () => informer.lister.list();
       this.list = () => wellFormed(replicatedVolumes, this.stored());
       this.client = client;
+      this.attempts = 0;
+      // This run lasts as long as the watch works, so its end would clear an earlier failure too late.
+      if (this.task !== undefined) this.task.failure = undefined;
       informer.addHandler({
         onAdd: onChange,
         onUpdate: ({ spec }, old) => isDeepStrictEqual(spec, old.spec) || onChange(),

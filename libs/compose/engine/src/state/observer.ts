@@ -66,7 +66,7 @@ export class Observer {
     const { client, clock, namespace } = this.session.objects;
     this.line.end();
     // Only a failure needs the rules of `nestor why`.
-    const [{ causesOf, diagnose, formatCauses }, { gather }] = await Promise.all([
+    const [{ causesOf, diagnose, formatProblems }, { gather }] = await Promise.all([
       import('#diagnosis'),
       import('#diagnosis/gather'),
     ]);
@@ -76,6 +76,6 @@ export class Observer {
     );
     const summary = failures.map(({ message }) => this.session.reporter.escape(message)).join('\n');
     const next = 'What has started keeps running. See nestor compose ps --all, and nestor compose logs SERVICE.';
-    return new UserError([summary, formatCauses([...new Set(causes)]), next].filter(Boolean).join('\n\n'));
+    return new UserError([summary, formatProblems([...new Set(causes)]), next].filter(Boolean).join('\n\n'));
   }
 }

@@ -3,6 +3,7 @@ import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { resources } from '#api';
 import { asAdministrator, createDataDirectory, holderOf, readServerIdentity, type ServerDirectory } from '#cluster';
+import { formatProblemLine } from '#diagnosis';
 import { writeFileAtomically } from '#host';
 import { ApiError, delay, errorMessage, findCondition, scaleTimeout, systemClock, UserError } from '#machinery';
 import { operations, type ServerStatus } from '#servers-api/operations';
@@ -167,8 +168,8 @@ export async function waitUntilReady(
     earlier ??= status;
     const membership = status?.sections['membership'];
     const [membershipProblem] = membership?.problems ?? [];
-    if (needsRepair && membership?.nextStep !== undefined)
-      throw new UserError(`${name}: ${membershipProblem}. Next: ${membership.nextStep}`);
+    const obstacle = membership?.causes?.find(({ id }) => id === 'store-damaged' || id === 'server-stood-down');
+    if (needsRepair && obstacle !== undefined) throw new UserError(formatProblemLine(obstacle, { machine: name }));
     const waiting = status?.processes.find(({ problem }) => problem !== undefined);
     const subject = status === undefined ? 'supervisor' : (waiting?.name ?? 'node');
     const problem =

@@ -103,8 +103,8 @@ describe('the advice of status', () => {
     ],
     ['a killed command', halfDone(false), ['pvc-u2']],
   ])('for %s is a command that is accepted', (_, change, expected) => {
-    const commands = findClaimProblems(facts(change)).map(
-      ({ nextStep }) => /^run nestor volume adopt ([\w-]+(?: --as \S+)?)/.exec(nextStep)?.[1],
+    const commands = findClaimProblems(facts(change)).map(({ problem }) =>
+      problem.steps[0]?.command.slice(3).join(' '),
     );
     expect(commands).toEqual(expected);
     for (const [volume, as] of expected.map((command) => command.split(' --as ')))
@@ -112,8 +112,8 @@ describe('the advice of status', () => {
   });
 
   it('names the machines that may have later data', () => {
-    const [problem] = findClaimProblems(facts({ ...migrated, localRecords: { ...migrated.localRecords, c: {} } }));
-    expect(problem?.nextStep).toMatch(/^bring c back/);
+    const [found] = findClaimProblems(facts({ ...migrated, localRecords: { ...migrated.localRecords, c: {} } }));
+    expect(found?.problem.evidence.at(-1)?.text).toBe('not ready, and may have later data: c');
   });
 });
 

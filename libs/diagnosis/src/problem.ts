@@ -1,8 +1,9 @@
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
-import { type englishCauses } from './texts/english';
+import { type Permission, type StepId } from './texts/steps';
+import { type problemDefinitions } from './texts/definitions';
 
-/** The kind of a cause. Scripts may rely on these names. */
-export type CauseId = keyof typeof englishCauses;
+/** The kind of a problem. Scripts may rely on these names. */
+export type ProblemId = keyof typeof problemDefinitions;
 
 /** `critical`: something does not work now. `warning`: it works in part, or will fail later. */
 export type Severity = 'critical' | 'warning';
@@ -20,19 +21,41 @@ export type Field = readonly (string | number)[];
 
 /** A quotation from the cluster. It is not translated, and may hold any text that a container printed. */
 export interface Evidence {
-  readonly source: 'event' | 'log' | 'status' | 'spec' | 'request' | 'listens' | 'change';
+  readonly source: 'event' | 'log' | 'status' | 'spec' | 'request' | 'listens' | 'change' | 'error';
   readonly text: string;
 }
 
-export interface Cause {
-  readonly id: CauseId;
+/** A command that a problem advises. It has no flags that select a cluster, because those depend on the reader. */
+export interface Step {
+  readonly id: StepId;
+  /** In English. `textOf` gives other languages. */
+  readonly purpose: string;
+  /** The program and its arguments. The user replaces text in `<>`. */
+  readonly command: readonly string[];
+  /** As in `StepDefinition`. `machine`: as root on the machine that the field `machine` names. */
+  readonly runsOn: 'api' | 'server' | 'compose' | 'machine';
+  readonly machine?: string;
+  /** Absent: the step is for administrators. */
+  readonly needs?: Permission;
+  readonly deletesData?: true;
+}
+
+/**
+ * Something that is wrong or unknown, wherever it was found. Servers, gateways, commands and dashboards of different versions exchange
+ * problems, so fields may only be added, and a reader must cope with an `id` that its catalogue lacks.
+ */
+export interface Problem {
+  readonly id: ProblemId;
   readonly severity: Severity;
-  /** Where the mistake is. For pods this is their workload. */
+  /** The subject, by the name that users gave it. For pods this is their workload, and for a volume its claim. */
   readonly object: ObjectRef;
   readonly field?: Field;
   /** In English. `textOf` gives other languages. */
   readonly summary: string;
+  /** What to do, in words. It comes before the steps. */
   readonly nextStep: string;
+  /** Alternatives, in the order in which to consider them. */
+  readonly steps: readonly Step[];
   readonly params: Readonly<Record<string, string | number>>;
   /** An existing name that is close to a misspelled one. The summary includes it. */
   readonly suggestion?: string;
@@ -56,11 +79,12 @@ export function refKey({ kind, namespace = '', name }: ObjectName): string {
 
 /** `deployment/web`, as kubectl takes it. */
 export function formatRef({ kind, name }: ObjectName): string {
+  if (kind === 'ClaimData') return `data of ${name}`;
   return kind === 'URL' ? name : `${kind.toLowerCase()}/${name}`;
 }
 
 /** The causes that are in an object or affect it. For a Namespace, all causes that concern its objects. */
-export function causesOf(causes: readonly Cause[], target: ObjectName): Cause[] {
+export function causesOf(causes: readonly Problem[], target: ObjectName): Problem[] {
   const key = refKey(target);
   const isTarget = (ref: ObjectRef): boolean =>
     refKey(ref) === key || (target.kind === 'Namespace' && ref.namespace === target.name);

@@ -1,4 +1,4 @@
-import { type Clock, systemClock } from '#machinery';
+import { type Clock, systemClock } from './clock';
 
 /** Bounds the cost of a read, however many callers there are: they share a running read, and its result or error for `keepMs`. */
 export class SharedRead<Result> {

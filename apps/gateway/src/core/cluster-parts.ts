@@ -1,0 +1,18 @@
+import { type Problem } from '#diagnosis';
+import { type ConnectTls } from '#store';
+
+/** What a gateway knows about the other parts of its cluster, so that it notices when one is missing. It is not used on servers. */
+export interface ClusterParts {
+  /** The members of a store in other processes. Called for each check, since certificates are renewed. */
+  readonly storeMembers?: () => { readonly endpoints: readonly string[]; readonly tls?: ConnectTls | undefined };
+  /** The URLs of the NATS servers. */
+  readonly brokers?: readonly string[];
+  /** The URLs of all gateways. They have certificates of the store's CA. */
+  readonly gateways?: readonly string[];
+  /** Set if controllers are processes of their own, which each hold a Lease. An optional one may never have started. */
+  readonly controllers?: readonly { readonly name: string; readonly isOptional: boolean }[];
+  /** Each part is a service of `docker-compose.yml`, with the name of its host or its component. */
+  readonly isCompose?: boolean;
+  /** The problems of the components in this process. */
+  readonly listOwnProblems?: () => readonly Problem[];
+}

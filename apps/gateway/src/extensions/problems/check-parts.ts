@@ -1,0 +1,91 @@
+import { resources } from '#api';
+import { type ObjectClient } from '#client';
+import { componentRef, createProblem, findNodeProblems, type Problem, quote } from '#diagnosis';
+import { errorMessage, ignoring } from '#machinery';
+import { type KeyValueStore, type LocalStore } from '#store';
+import { type ClusterParts } from '../../core/cluster-parts';
+import { probeBroker, probeGateway, probeStoreMember } from './probes';
+import { findSilentComponents } from './silent-components';
+
+export interface CheckContext {
+  readonly parts: ClusterParts;
+  readonly client: ObjectClient;
+  /** With `administration` if it is in this process. */
+  readonly store: KeyValueStore & Partial<LocalStore>;
+  readonly uptimeMs: number;
+  readonly now: () => number;
+}
+
+/** Finds the problems of a cluster without servers: missing processes, a full store, and nodes. */
+export async function checkParts(context: CheckContext): Promise<Problem[]> {
+  const { parts } = context;
+  const { endpoints = [], tls } = parts.storeMembers?.() ?? {};
+  const storeErrors = (context.store.administration?.alarms() ?? []).map(({ type }) => `alarm:${type.toUpperCase()}`);
+  const probeMember = async (url: URL): Promise<void> => void storeErrors.push(...(await probeStoreMember(url, tls)));
+  const majority = Math.floor(endpoints.length / 2) + 1;
+  const ofReplicas = await Promise.all([
+    checkReplicas(parts, 'store-member-down', endpoints, majority, probeMember),
+    checkReplicas(parts, 'broker-down', parts.brokers ?? [], 1, probeBroker),
+    checkReplicas(parts, 'gateway-down', parts.gateways ?? [], 0, (url) => probeGateway(url, tls)),
+  ]);
+  const problems = ofReplicas.flat();
+  if (storeErrors.some((error) => error.includes('alarm:NOSPACE')))
+    problems.unshift(createProblem('store-full', componentRef('store'), {}));
+  // Without the store or the bus no component can renew its Lease, and that says nothing about the component.
+  const hasOutage = problems.some(({ severity }) => severity === 'critical');
+  const ofObjects = hasOutage ? [] : await checkObjects(context).catch(describeUnreadApi);
+  return [...problems, ...(parts.listOwnProblems?.() ?? []), ...ofObjects];
+}
+
+/** @param needed with fewer replicas than this, their problems are critical */
+async function checkReplicas(
+  { isCompose }: ClusterParts,
+  id: 'store-member-down' | 'broker-down' | 'gateway-down',
+  addresses: readonly string[],
+  needed: number,
+  probe: (url: URL) => Promise<void>,
+): Promise<Problem[]> {
+  const urls = addresses.map((address) => new URL(address.includes('://') ? address : `tcp://${address}`));
+  const failures = await Promise.all(urls.map((url) => probe(url).then(() => undefined, errorMessage)));
+  const responding = failures.filter((failure) => failure === undefined).length;
+  return urls.flatMap(({ host, hostname }, index) => {
+    if (failures[index] === undefined) return [];
+    const service = isCompose ? hostname : undefined;
+    return createProblem(
+      id,
+      componentRef(service ?? host),
+      { responding, total: urls.length, service },
+      { severity: responding < needed ? 'critical' : 'warning', evidence: quote('error', failures[index]) },
+    );
+  });
+}
+
+async function checkObjects(context: CheckContext): Promise<Problem[]> {
+  const { items: nodes } = await context.client.list(resources.nodes);
+  return [...(await checkComponents(context)), ...findNodeProblems(nodes, context.now())];
+}
+
+async function checkComponents({ parts, client, uptimeMs, now }: CheckContext): Promise<Problem[]> {
+  if (parts.controllers === undefined) return [];
+  const namespace = 'kube-system';
+  const [leases, slices, dnsService] = await Promise.all([
+    client.list(resources.leases, { namespace }),
+    client.list(resources.endpointSlices, { namespace }),
+    ignoring(client.get(resources.services, { namespace, name: 'kube-dns' }), 'NotFound'),
+  ]);
+  const signs = { leases: leases.items, slices: slices.items, hasDnsService: dnsService !== undefined };
+  return findSilentComponents(parts.controllers, { ...signs, uptimeMs, now: now() }).map(({ name, reason, since }) => {
+    const service = parts.isCompose ? name : undefined;
+    return createProblem(
+      'component-down',
+      componentRef(name),
+      { service },
+      { evidence: quote('status', reason), since },
+    );
+  });
+}
+
+function describeUnreadApi(error: unknown): Problem[] {
+  const evidence = quote('error', errorMessage(error));
+  return [createProblem('api-unavailable', componentRef('gateway'), {}, { evidence })];
+}

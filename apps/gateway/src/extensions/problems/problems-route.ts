@@ -1,0 +1,43 @@
+import { type ClusterProblems, isOutage, type Problem, problemsPath } from '#diagnosis';
+import { type Clock, forbidden, genericServerResponse, SharedRead } from '#machinery';
+import { type Authorizer, resourceAttributes } from '../../auth/authz/attributes';
+import { jsonResult } from '../../core/request/api-result';
+import { type PathRoute } from '../../core/request/path-route';
+import { type ProblemFinder } from './problem-finder';
+
+/** Users without rights in the whole cluster share a check for this long, so that they cannot keep all servers checking. */
+const KEEP_FOR_MEMBERS_MS = 5_000;
+const MAX_NAMESPACES = 100;
+
+/**
+ * Serves the problems of the cluster. Whoever may list nodes or servers gets all. Whoever may list the pods of one of the `namespaces` in
+ * the query learns of outages, and gets the problems in each namespace whose pods they may list.
+ */
+export function problemsRoute(finder: ProblemFinder, authorizer: Authorizer, clock: Clock): PathRoute {
+  const forMembers = new SharedRead(KEEP_FOR_MEMBERS_MS, () => finder.find(), clock);
+  return async ({ path, method, user, query }) => {
+    if (path !== problemsPath) return undefined;
+    if (method !== 'GET') throw genericServerResponse(405);
+    const mayList = (group: string, resource: string, namespace?: string): boolean =>
+      authorizer.authorize(resourceAttributes(user, { verb: 'list', group, resource, namespace })).allowed;
+    if (mayList('', 'nodes') || mayList('servers.nestor.dev', 'servers'))
+      return jsonResult(200, { problems: await finder.find() } satisfies ClusterProblems);
+    const named = (query.get('namespaces') ?? '').split(',').slice(0, MAX_NAMESPACES);
+    if (!named.some((namespace) => mayList('', 'pods', namespace)))
+      throw forbidden(
+        { group: '', resource: '' },
+        '',
+        `User "${user.name}" may list neither nodes nor the pods of a namespace in the query`,
+      );
+    const all = await forMembers.get();
+    const own = all.filter(({ object }) => object.namespace && mayList('', 'pods', object.namespace));
+    const problems = [...all.filter(isOutage).map(withoutDetails), ...own];
+    return jsonResult(200, { problems, isPartial: true } satisfies ClusterProblems);
+  };
+}
+
+/** Errors may quote the objects of other namespaces, and only administrators can take the steps. */
+function withoutDetails(problem: Problem): Problem {
+  const { responding = 0, total = 0 } = problem.params;
+  return { ...problem, params: { responding, total }, evidence: [], steps: [] };
+}

@@ -1,0 +1,54 @@
+import { join } from 'node:path';
+import { type ServerDirectory } from '#cluster';
+import { type ServerStatus } from '#servers-api/operations';
+import { type BackupState } from '../../backups/backup-state';
+import { type Observations } from './observations';
+
+/** The observations of a cluster, with the conclusions that several kinds of problems need. */
+export class ClusterFacts {
+  /** Of the servers that respond. */
+  readonly reports: readonly ServerStatus[];
+  readonly hasLeader: boolean;
+  /** The names of the servers whose store is damaged. */
+  readonly damaged: readonly string[];
+
+  constructor(
+    readonly seen: Observations,
+    readonly directory: ServerDirectory,
+  ) {
+    this.reports = seen.servers.filter((server): server is ServerStatus => !('error' in server));
+    this.hasLeader = [...seen.members.values()].some(({ leader }) => leader !== 0n);
+    this.damaged = this.reports
+      .filter(({ sections }) => Object.values(sections).some(({ isStoreDamaged }) => isStoreDamaged))
+      .map(({ name }) => name);
+  }
+
+  /** The parameters of the step that reads the log of a process. */
+  describeLog(process: string, machine = this.seen.self): { machine: string; logFile: string } {
+    const { logs = this.directory.logs } = this.findReport(machine) ?? {};
+    return { machine, logFile: join(logs, `${process}.log`) };
+  }
+
+  /** The URL of the cluster's last backup, or a placeholder if that is unknown or on the disk of a silent server. */
+  findLastBackup(): string {
+    const { last } = this.reports.map((report) => readBackups(report, 'backup')).find((state) => state.last) ?? {};
+    const isReachable = last !== undefined && (last.url.includes('://') || this.findReport(last.server) !== undefined);
+    return isReachable ? last.url : '<backup>';
+  }
+
+  /** The server with the newest backup of the store. Without one, it is any server that responds. */
+  findLastStoreBackup(): { backupHolder: string; storeBackup: string } {
+    const [newest] = this.reports
+      .flatMap((report) => readBackups(report, 'store-backup').last ?? [])
+      .sort((a, b) => b.createdAt.localeCompare(a.createdAt));
+    return { backupHolder: newest?.server ?? this.seen.self, storeBackup: newest?.url ?? '<backup>' };
+  }
+
+  private findReport(machine: string): ServerStatus | undefined {
+    return this.reports.find(({ name }) => name === machine);
+  }
+}
+
+function readBackups({ sections }: ServerStatus, section: 'backup' | 'store-backup'): BackupState {
+  return (sections[section]?.details as BackupState | undefined) ?? {};
+}
