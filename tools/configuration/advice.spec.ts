@@ -12,7 +12,7 @@ function listTestedAdvice(folder = join(__dirname, '../../test')): { problem: st
     if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : listTestedAdvice(path);
     if (!entry.name.endsWith('.ts')) return [];
     const calls = readFileSync(path, 'utf8').matchAll(
-      /await expectAdviceWorks\([^;]*?,\s*'([a-z-]+)',\s*'([a-z-]+)'\s*[,)]/g,
+      /(?<!function )expectAdviceWorks\([^;]*?,\s*'([a-z-]+)',\s*'([a-z-]+)'\s*[,)]/g,
     );
     return [...calls].map(([, problem = '', step = '']) => ({ problem, step }));
   });

@@ -88,16 +88,19 @@ class VolumeInspection {
     const { primary, source } = this.volume.spec;
     const { error, isWritable } = this.volume.status.copies[primary] ?? {};
     if (error !== undefined && (isWritable || source !== undefined) && isReady(primary)) {
-      const id = source === undefined ? 'volume-primary-failing' : 'volume-seeding-failing';
-      return this.create('PrimaryFails', id, { primary }, { evidence: quote('error', error) });
+      const details = { evidence: quote('error', error) };
+      if (source === undefined) return this.create('PrimaryFails', 'volume-primary-failing', { primary }, details);
+      // The claim of a copy from a snapshot has never had data, so no backup has any.
+      const wayOut = source.localVolume === undefined ? {} : this.describeWayOut();
+      return this.create('PrimaryFails', 'volume-seeding-failing', { primary, ...wayOut }, details);
     }
     return isPrimaryLost(this.volume, isReady) ? this.describeLostPrimary() : undefined;
   }
 
   private describeLostPrimary(): VolumeProblem {
     const { volume } = this;
-    const { isReady, now, lastBackup = '<backup>' } = this.surroundings;
-    const { primary, standbys, isReleased, claim } = volume.spec;
+    const { isReady, now } = this.surroundings;
+    const { primary, standbys } = volume.spec;
     const { copies } = volume.status;
     const error = isReady(primary) ? copies[primary]?.error : undefined;
     const cause = error === undefined ? quote('status', `${primary} does not respond`) : quote('error', error);
@@ -107,10 +110,9 @@ class VolumeInspection {
       const limit = volume.spec.policy.failoverMaxAgeSeconds;
       const rule = `failover is automatic only if the node sends no heartbeats, and while the copy is at most ${limit} s old`;
       const details = { evidence: [...cause, ...quote('status', damage), ...(limit ? quote('spec', rule) : [])] };
-      const params = { primary, standby: best.node };
-      if (best.ageMs === 0) return this.create('PrimaryLost', 'volume-primary-lost-copy-current', params, details);
-      const time = formatTime(now - best.ageMs);
-      return this.create('PrimaryLost', 'volume-primary-lost', { ...params, time }, details);
+      // A copy can still report that it is current, which a lost primary cannot confirm.
+      const time = formatTime(now - copyAgeMs(copies[best.node], false, now));
+      return this.create('PrimaryLost', 'volume-primary-lost', { primary, standby: best.node, time }, details);
     }
     // After a recovery, a standby that has not rejoined has no status.
     const silentHolder =
@@ -121,10 +123,19 @@ class VolumeInspection {
       return this.create('PrimaryLost', 'volume-only-snapshot-left', params, { evidence: cause });
     }
     const machines = [primary, silentHolder ?? []].flat().join(', ');
-    const wayOut = isReleased
-      ? { discardedVolume: volume.metadata.name }
-      : { restoredClaim: claim, backup: lastBackup };
-    return this.create('PrimaryLost', 'volume-no-copy-available', { machines, ...wayOut }, { evidence: cause });
+    return this.create(
+      'PrimaryLost',
+      'volume-no-copy-available',
+      { machines, ...this.describeWayOut() },
+      { evidence: cause },
+    );
+  }
+
+  /** The parameters of the step for a volume whose data is lost for good. */
+  private describeWayOut(): { discardedVolume: string } | { restoredClaim: string; backup: string } {
+    const { metadata, spec } = this.volume;
+    const { lastBackup: backup = '<backup>' } = this.surroundings;
+    return spec.isReleased ? { discardedVolume: metadata.name } : { restoredClaim: spec.claim, backup };
   }
 
   private findFullness(): VolumeProblem | undefined {

@@ -110,6 +110,16 @@ export class ComposeProject {
     return stdout;
   }
 
+  /** Resolves with the standard output, also if the command has found problems. */
+  async nestor(...args: string[]): Promise<string> {
+    const argv = [join(root, 'bin/nestor'), ...args, '--kubeconfig', this.kubeconfig];
+    const { stdout } = await run(process.execPath, argv, { maxBuffer: MAX_OUTPUT }).catch((error) => {
+      if (error.stdout === '') throw error;
+      return error;
+    });
+    return stdout;
+  }
+
   /** Names of the services that keep running. Those with a profile start only on request. */
   services(): readonly string[] {
     const text = readFileSync(join(root, 'docker-compose.yml'), 'utf8');

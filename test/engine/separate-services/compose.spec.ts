@@ -1,6 +1,8 @@
 /** @needs root docker debootstrap docker-compose alone */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { type Problem } from '#diagnosis';
+import { type AdvisedUser, expectAdviceWorks } from '../../tools/advice';
 import { eventually } from '../../tools/eventually';
 import { hello, useHelloCluster } from './hello-cluster';
 
@@ -75,6 +77,29 @@ describe('docker-compose.yml', () => {
     async () => expectToSurviveKill(await project.storeLeader()),
     240_000,
   );
+
+  it('names each service that is stopped or hangs, with the command that brings it back', async () => {
+    const user: AdvisedUser = {
+      readProblems: async () => JSON.parse(await project.nestor('status', '--output', 'json')).causes,
+      take: ({ command }) => project.compose(...command.slice(2)),
+    };
+    await eventually(async () => expect(await user.readProblems()).toEqual([]), 60_000);
+    await project.compose('pause', 'nats-2');
+    await project.compose('stop', 'deployment-controller', 'store-2', 'nats-1', 'gateway-1');
+    const subjects = ['deployment-controller', 'gateway-1', 'nats-1', 'nats-2', 'store-2'];
+    await eventually(async () => {
+      const { causes } = JSON.parse(await project.nestor('why', '--no-inspect', '--output', 'json'));
+      expect(causes.map(({ object }: Problem) => object.name).sort()).toEqual(subjects);
+    }, 90_000);
+    const limitMs = 90_000;
+    await expectAdviceWorks(user, 'broker-down', 'restart-service', { subject: 'nats-2', limitMs });
+    await Promise.all([
+      expectAdviceWorks(user, 'broker-down', 'restart-service', { subject: 'nats-1', limitMs }),
+      expectAdviceWorks(user, 'store-member-down', 'restart-service', { limitMs }),
+      expectAdviceWorks(user, 'gateway-down', 'restart-service', { limitMs }),
+      expectAdviceWorks(user, 'component-down', 'restart-service', { subject: 'deployment-controller', limitMs }),
+    ]);
+  }, 400_000);
 
   it('refuses to prepare an empty etcd beside the data of the store', async () => {
     const files = ['--file=docker-compose.yml', '--file=docker-compose.etcd.yml'];

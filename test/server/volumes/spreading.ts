@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { type AdvisedUser, expectAdviceWorks, findPrintedCommand } from '../../tools/advice';
 import { documentedSteps } from '../documented-steps';
 import { type VolumeLab } from './volume-lab';
 
@@ -48,7 +49,7 @@ export function describeSpreading(getLab: () => VolumeLab): void {
 
     // `sh` rejects unless the exit code is 0.
     expect(await lab.until(() => lab.sh('nestor status'))).toContain(
-      'deployment/web in crowded (host3), statefulset/db in crowded (host3). Next: run nestor spread -A',
+      'deployment/web in crowded (host3), statefulset/db in crowded (host3).',
     );
     const note = await lab.sh('nestor why deployment/web -n crowded');
     expect(note).toContain('NOTE deployment/web in crowded: All 2 replicas run on host3');
@@ -59,6 +60,11 @@ export function describeSpreading(getLab: () => VolumeLab): void {
     expect(await listPods('web', 'metadata.name')).toBe(before);
 
     await lab.sh(`${kubectl} patch pdb web -p '{"spec":{"minAvailable":1}}'`);
+    const user: AdvisedUser = {
+      readProblems: async () => JSON.parse(await lab.sh('nestor why deployment/web -n crowded -o json')).notes,
+      take: (step) => lab.sh(findPrintedCommand(note, step)),
+    };
+    await expectAdviceWorks(user, 'replicas-share-machine', 'spread-replicas');
     await lab.sh(documentedSteps(page, 'Spread the replicas again')[0]!.script);
     for (const app of ['web', 'db']) expect(new Set((await listPods(app, 'spec.nodeName')).split(' ')).size).toBe(2);
     expect(await lab.sh(`${kubectl} exec db-1 -- cat /data/note`)).toBe('kept');

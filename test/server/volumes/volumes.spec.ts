@@ -1,6 +1,7 @@
 /** @needs root nats btrfs chromium postgres */
 import { type Browser } from 'playwright-core';
 import { violations } from '../../e2e/dashboard/accessibility';
+import { type AdvisedUser, expectAdviceWorks, findPrintedCommand } from '../../tools/advice';
 import { launchBrowser } from '../../tools/browser';
 import { Tunnels } from '../failover/tunnels';
 import { START_MS } from '../servers-lab';
@@ -127,9 +128,17 @@ describe('replicated volumes on three servers', () => {
       async () => /^(\S+) .* kept /m.exec(await lab.sh('nestor volume snapshots data-postgres-0'))![1],
     );
     await lab.until(() => lab.sh(`kubectl wait node/${primary} --for condition=Ready`));
-    await lab.sh(`nestor volume restore data-postgres-0 ${snapshot} --as rescued`);
-    await lab.startPod('rescued');
-    expect(await lab.inPod('rescued', 'cat /data/note')).toBe('last');
+    let copy = '';
+    const user: AdvisedUser = {
+      readProblems: async () => JSON.parse(await lab.sh('nestor why pvc/data-postgres-0 -o json || true')).causes,
+      async take(step, { params }) {
+        copy = String(params['copyName']);
+        await lab.sh(findPrintedCommand(await lab.sh('nestor volume list'), step));
+      },
+    };
+    await expectAdviceWorks(user, 'volume-writes-kept', 'copy-snapshot');
+    await lab.startPod(copy);
+    expect(await lab.inPod(copy, 'cat /data/note')).toBe('last');
     await lab.sh(`nestor volume delete-snapshot data-postgres-0 ${snapshot}`);
   });
 

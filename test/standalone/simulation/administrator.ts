@@ -110,7 +110,6 @@ export class Administrator {
   private listManualRemedies(host: Host, { id, params, evidence }: Problem): Remedy[] {
     const absent = {
       'volume-primary-lost': params['primary'],
-      'volume-primary-lost-copy-current': params['primary'],
       'volume-only-snapshot-left': params['primary'],
       'volume-no-copy-available': params['machines'],
       'volume-writes-lost': params['machine'],
@@ -191,7 +190,7 @@ export class Administrator {
   }
 
   /** One command at a time runs on a machine. */
-  private start(host: Host, remedy: Remedy): void {
+  start(host: Host, remedy: Remedy): void {
     const { world } = this;
     if (world.running.some((running) => running.host === host)) return;
     const progress = remedy();

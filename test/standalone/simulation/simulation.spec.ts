@@ -1,4 +1,6 @@
+import { expectAdviceWorks } from '../../tools/advice';
 import { isLong, lengthFactor, seed } from '../../tools/run-settings';
+import { afterEvents } from './advice';
 import { explain, simulate } from './simulate';
 import { drawSequence } from './steps';
 
@@ -71,6 +73,91 @@ it.each([
   const { failure, counts } = await simulate(sequence);
   expect(failure).toBeUndefined();
   expect(counts.get(event)).toBe(1);
+});
+
+describe('the advice about volumes', () => {
+  const failover = { storageClass: 'replicated-failover' } as const;
+  const local = { storageClass: 'local-path' } as const;
+  const withKeptWrites = () =>
+    afterEvents(
+      [
+        ['cut', 'others', 90],
+        ['advice', 'others'],
+      ],
+      failover,
+    );
+
+  it('continues from a standby when the primary is off', async () => {
+    const user = await afterEvents([['powerOff', 'primary', 90]]);
+    await expectAdviceWorks(user, 'volume-primary-lost', 'promote-standby');
+  });
+
+  it('returns to the only snapshot that is left', async () => {
+    const events = [
+      ['cut', 'standby', 50],
+      ['taint', 'serving', 50],
+      ['cut', 'others', 5],
+      ['leave', 'all', 90],
+      ['cut', 'others', 90],
+    ] as const;
+    const user = await afterEvents(events, { ...failover, seed: 187, servers: 4 });
+    await expectAdviceWorks(user, 'volume-only-snapshot-left', 'roll-back-volume');
+  });
+
+  it('restores a claim whose copies were on other machines than the restored one', async () => {
+    const user = await afterEvents([['restore', 'all', 90]]);
+    await expectAdviceWorks(user, 'volume-no-copy-available', 'restore-claim');
+  });
+
+  it('restores a claim whose files are lost during its migration', async () => {
+    const user = await afterEvents(
+      [
+        ['migrate', 'others', 0, 10],
+        ['leave', 'primary', 90, 9],
+        ['join', 'all', 90],
+      ],
+      { ...local, seed: 881_376 },
+    );
+    await expectAdviceWorks(user, 'volume-seeding-failing', 'restore-claim');
+  });
+
+  it('accepts the loss after a failover', async () => {
+    const user = await afterEvents([['powerOff', 'primary', 400]], failover);
+    await expectAdviceWorks(user, 'volume-writes-lost', 'accept-loss');
+  });
+
+  it('returns to the writes that a failover has left behind', async () => {
+    const user = await withKeptWrites();
+    await expectAdviceWorks(user, 'volume-writes-kept', 'roll-back-volume');
+  });
+
+  it('gives up the writes that a failover has left behind', async () => {
+    const user = await withKeptWrites();
+    await expectAdviceWorks(user, 'volume-writes-kept', 'delete-snapshot');
+  });
+
+  it('gives a claim its later data after the store has gone back in time', async () => {
+    const events = [
+      ['restoreClaim', 'primary'],
+      ['damageStore', 'serving'],
+      ['recoverFromBackup', 'others'],
+    ] as const;
+    const replicated = await afterEvents(events);
+    await expectAdviceWorks(replicated, 'volume-without-claim', 'adopt-volume');
+    const single = await afterEvents(events, { ...local, servers: 1 });
+    await expectAdviceWorks(single, 'claim-superseded', 'adopt-volume');
+  });
+
+  it('deletes the data of a claim that was replaced on purpose', async () => {
+    const user = await afterEvents(
+      [
+        ['migrate', 'primary'],
+        ['restoreClaim', 'primary'],
+      ],
+      local,
+    );
+    await expectAdviceWorks(user, 'volume-without-claim', 'discard-volume');
+  });
 });
 
 it(

@@ -209,10 +209,6 @@ export const chineseClusterProblems = {
     summary: '该卷在 {primary} 上不可用。{standby} 上的副本包含截至 {time} 的写入。',
     nextStep: '请让 {primary} 连同其磁盘恢复运行，这样不会丢失任何数据。',
   },
-  'volume-primary-lost-copy-current': {
-    summary: '该卷在 {primary} 上不可用。在 {primary} 最后一次响应时，{standby} 上的副本是最新的。',
-    nextStep: '请让 {primary} 连同其磁盘恢复运行，这样不会丢失任何数据。',
-  },
   'volume-only-snapshot-left': {
     summary: '该卷在 {primary} 上不可用，而 {holder} 上只有 {time} 的快照。',
     nextStep: '请让 {primary} 连同其磁盘恢复运行，这样不会丢失任何数据。',
@@ -227,7 +223,7 @@ export const chineseClusterProblems = {
   },
   'volume-seeding-failing': {
     summary: '{primary} 无法将初始数据复制到该卷。',
-    nextStep: '如果数据放不下，请扩容该申领。如果卷的数据源已不存在，请从备份恢复该申领，或将其删除。',
+    nextStep: '如果数据放不下，请扩容该申领。如果卷的数据源已不存在，其数据只能从备份恢复。',
   },
   'volume-full': {
     summary: '该卷已满。',

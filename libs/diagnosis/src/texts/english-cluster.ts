@@ -270,11 +270,6 @@ export const englishClusterProblems = {
     nextStep: 'Bring {primary} back with its disk, which loses nothing.',
     steps: ['promote-standby'],
   },
-  'volume-primary-lost-copy-current': {
-    summary: 'The volume is unavailable on {primary}. The copy on {standby} was current when {primary} last responded.',
-    nextStep: 'Bring {primary} back with its disk, which loses nothing.',
-    steps: ['promote-standby'],
-  },
   'volume-only-snapshot-left': {
     summary: 'The volume is unavailable on {primary}, and {holder} has only a snapshot of {time}.',
     nextStep: 'Bring {primary} back with its disk, which loses nothing.',
@@ -293,7 +288,8 @@ export const englishClusterProblems = {
   'volume-seeding-failing': {
     summary: '{primary} cannot copy the initial data into the volume.',
     nextStep:
-      "Expand the claim if the data does not fit. If the volume's source is gone, restore the claim from a backup, or delete it.",
+      "Expand the claim if the data does not fit. If the volume's source is gone, its data can only come from a backup.",
+    steps: ['list-volumes', 'restore-claim', 'discard-volume'],
   },
   'volume-full': {
     summary: 'The volume is full.',

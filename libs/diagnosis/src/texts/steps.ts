@@ -59,7 +59,8 @@ export const stepDefinitions = {
   },
   'delete-pod': {
     purpose: 'Delete the pod',
-    command: 'kubectl delete pod {pod} -n {namespace}',
+    // kubectl can wait forever for a pod that its StatefulSet has created again at once.
+    command: 'kubectl delete pod {pod} -n {namespace} --wait=false',
     runsOn: 'api',
     needs: inNamespace('delete', '', 'pods'),
   },
