@@ -11,6 +11,9 @@ import { type Session } from './session';
 
 const anyAddress = '0.0.0.0';
 
+/** Docker has no state `unknown`, because its containers are on its own machine. */
+type ListedState = Omit<PodState, 'state'> & { readonly state: PodState['state'] | 'unknown' };
+
 /** These have the field names of `docker compose ps --format json`. */
 export interface Publisher {
   readonly URL: string;
@@ -27,7 +30,7 @@ export interface Replica {
   readonly Image: string;
   readonly Project: string;
   readonly Service: string;
-  readonly State: PodState['state'];
+  readonly State: ListedState['state'];
   readonly Health: string;
   readonly ExitCode: number;
   readonly Status: string;
@@ -52,7 +55,7 @@ export async function listReplicas(
     .map((pod) => ({ pod, service: pod.metadata?.labels?.[oneOffLabel] ?? '' }))
     .filter(({ service }) => (named.length === 0 ? service !== '' : named.map(labelValue).includes(service)));
   return [...selectReplicas(pods, named), ...oneOffs].map(({ service, pod }) => {
-    const state = podStateOf(pod, objects.clock.now());
+    const state = computeListedState(pod, objects.clock.now());
     const shared = services
       .filter((one) => serviceOf(one) === serviceOf(pod) && one.spec?.ports?.[0]?.name !== 'domain')
       .flatMap((one) => sharedPortsOf(one, forwarders));
@@ -103,9 +106,9 @@ export async function listProjects(
     .flatMap(splitByService)
     .map((pod) => ({
       key: `${pod.metadata?.labels?.[projectLabel]} ${pod.metadata?.namespace}`,
-      state: podStateOf(pod, now).state,
+      state: computeListedState(pod, now).state,
     }))
-    .filter(({ state }) => options.all === true || state === 'running' || state === 'restarting')
+    .filter(({ state }) => options.all === true || ['running', 'restarting', 'unknown'].includes(state))
     .sort((a, b) => compareText(a.key, b.key) || compareText(a.state, b.state));
   return [...groupBy(replicas, ({ key }) => key)].map(([key, own]) => {
     const [Name = '', Namespace = ''] = key.split(' ');
@@ -115,8 +118,23 @@ export async function listProjects(
   });
 }
 
+function computeListedState(pod: LivePod, now: number): ListedState {
+  const state = podStateOf(pod, now);
+  return state.state === 'running' && hasStaleStatus(pod) ? { state: 'unknown', restarts: state.restarts } : state;
+}
+
+/**
+ * Whether the container statuses are the last report of a node that is no longer ready. The node controller then sets only the pod's
+ * Ready condition to False. A node that sets this condition to False itself always gives a reason.
+ */
+function hasStaleStatus({ status }: LivePod): boolean {
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  return ready?.status === 'False' && !ready.reason && status?.containerStatuses?.[0]?.ready === true;
+}
+
 /** Docker's text, such as `Up 5 seconds (healthy)` or `Exited (1) 2 minutes ago`, and the number of restarts. */
-function formatStatus({ state, health, exitCode, reason, restarts }: PodState, pod: LivePod, now: number): string {
+function formatStatus({ state, health, exitCode, reason, restarts }: ListedState, pod: LivePod, now: number): string {
+  if (state === 'unknown') return `Unknown (node ${pod.spec?.nodeName} is not ready)`;
   const words = { created: 'Created', running: 'Up', restarting: 'Restarting', exited: 'Exited', removing: 'Removing' };
   const detail = health === 'starting' ? 'health: starting' : (health ?? exitCode ?? reason);
   const { state: current, lastState } = pod.status?.containerStatuses?.[0] ?? {};
