@@ -22,7 +22,7 @@ interface Entry {
   expiresAt: number;
 }
 
-const MIN_REUSE_MS = 5_000;
+export const MIN_REUSE_MS = 5_000;
 const MAX_REUSE_MS = 60_000;
 /** A diagnosis is used for this multiple of the time that it took, so a large cluster is read less often. */
 const REUSE_FACTOR = 10;

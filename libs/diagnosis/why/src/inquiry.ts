@@ -134,16 +134,10 @@ export class Inquiry {
     return investigate(this.client, snapshot, analysis, this.sources.inspector, this.sources.inspectionMs);
   }
 
-  /** Adds the outages, which may explain anything, and the other problems of the cluster that concern the question. */
   private async addClusterProblems(report: Report, isRelevant: (problem: Problem) => boolean): Promise<Report> {
     const { problems = [], unread = [] } = (await this.sources.clusterProblems) ?? {};
-    const relevant = problems.filter(
-      (problem) =>
-        isOutage(problem) ||
-        isRelevant(problem) ||
-        report.causes.some(({ object }) => refKey(object) === refKey(problem.object)),
-    );
-    return { ...report, causes: mergeProblems(relevant, report.causes), unread: [...report.unread, ...unread] };
+    const causes = mergeRelevantProblems(problems, report.causes, isRelevant);
+    return { ...report, causes, unread: [...report.unread, ...unread] };
   }
 
   /** @throws UserError if a namespace does not exist, or if the user may read no pods, so that "no problems" would mean nothing */
@@ -187,6 +181,22 @@ export class Inquiry {
       `${formatRef(ref)} not found${place}${hint || (place && '; -n selects another, -A searches all')}`,
     );
   }
+}
+
+/**
+ * Adds problems of the cluster to the diagnosed causes of a question: the outages, which may explain anything, the problems that concern
+ * the question, and the problems with the same subject as a cause.
+ */
+export function mergeRelevantProblems(
+  ofCluster: readonly Problem[],
+  diagnosed: readonly Problem[],
+  isRelevant: (problem: Problem) => boolean,
+): Problem[] {
+  const subjects = new Set(diagnosed.map(({ object }) => refKey(object)));
+  const relevant = ofCluster.filter(
+    (problem) => isOutage(problem) || isRelevant(problem) || subjects.has(refKey(problem.object)),
+  );
+  return mergeProblems(relevant, diagnosed);
 }
 
 /** The causes of a ReplicaSet are reported in its Deployment, and the causes of a Job in its CronJob. */
