@@ -10,6 +10,17 @@ const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const source = join(root, 'apps/dashboard/ui');
 const output = join(root, 'dist/apps/dashboard/ui');
 
+/** Leaves out a library of which the page uses nothing. Otherwise one function of `#servers-api` would bring in all of `#machinery`. */
+const pureLibraries = {
+  name: 'pure-libraries',
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /^#/ }, ({ path, importer }) =>
+      importer.startsWith(join(root, 'libs'))
+        ? { path: join(root, 'libs', path.slice(1), 'index.ts'), sideEffects: false }
+        : undefined,
+    ),
+};
+
 const options = {
   absWorkingDir: root,
   outdir: join(output, 'assets'),
@@ -17,6 +28,7 @@ const options = {
   chunkNames: '[name]-[hash]',
   loader: { '.svg': 'copy' },
   bundle: true,
+  plugins: [pureLibraries],
   platform: 'browser',
   conditions: ['nestor-source', 'module'],
   target: ['chrome111', 'firefox113', 'safari16.4'],

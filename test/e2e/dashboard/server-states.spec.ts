@@ -1,6 +1,19 @@
 /** @needs chromium postgres */
 import { type Page } from 'playwright-core';
+import {
+  claimDataRef,
+  claimRef,
+  clusterRef,
+  componentRef,
+  createProblem,
+  english,
+  machineRef,
+  type Problem,
+  quote,
+} from '#diagnosis';
 import type { BackupList, ServerList, VolumeList } from '#servers-api';
+import { listCause } from '../../../apps/dashboard/src/causes/listed-cause';
+import { chinese } from '../../../apps/dashboard/src/causes/chinese';
 import { eventually } from '../../tools/eventually';
 import { violations } from './accessibility';
 import { DashboardLab } from './dashboard';
@@ -23,14 +36,13 @@ const servers: ServerList = {
       ],
     },
     { ...machine, name: 'host2', disks: [{ ...disk, usedBytes: 30 * GIB, fullAt: inDays(3.5) }] },
-    { ...machine, name: 'host3', disks: [], components: [], problem: 'connecting timed out' },
+    { ...machine, name: 'host3', disks: [], components: [], problem: 'connecting timed out', isSilent: true },
   ],
   causes: [],
-  problems: [
-    { id: 'host3', summary: 'host3 does not respond', nextStep: 'start the machine' },
-    { id: 'backup/failed', summary: 'the backup was interrupted', nextStep: 'run nestor server backup' },
-  ],
-  notes: ['next backup: due now', 'alerts: off; set alertUrlFile'],
+  problems: [{ id: 'host3', summary: 'a line of nestor status', nextStep: 'start the machine' }],
+  notes: ['another line of nestor status'],
+  nextBackupAt: inDays(-0.1),
+  hasAlerts: false,
   nextCertificate: { name: 'shop.example.com', expires: inDays(40.5) },
 };
 const backup = { url: 's3://backups/nestor-prod-20260101T030000Z.tar', server: 'host1', bytes: GIB, problems: [] };
@@ -56,6 +68,38 @@ const volumes: VolumeList = {
   unclaimed: [{ volume: 'pvc-old', kind: 'local', state: 'deleted', claim: 'shop0/data', nodes: ['host1'], usedAt: 0 }],
 };
 
+const uid = '0b6e1c52-7d0a-4f0e-9a55-3c1f2f6d8e41';
+const time = '2026-01-01T03:00:00Z';
+const forVolume = { target: 'shop1/data', namespace: 'shop1', time };
+const problems = [
+  createProblem(
+    'server-unreachable',
+    machineRef('host3'),
+    { machine: 'host3', lostServer: 'host3' },
+    { evidence: quote('error', 'connecting timed out') },
+  ),
+  createProblem('volume-primary-lost', claimRef('shop1/data'), { ...forVolume, primary: 'host3', standby: 'host2' }),
+  createProblem('volume-writes-kept', claimRef('shop1/data'), {
+    ...forVolume,
+    holder: 'host2',
+    count: 1,
+    snapshot: 'kept-1',
+    copyName: 'kept',
+  }),
+  createProblem('volume-without-claim', claimDataRef('blog/files'), {
+    machines: 'host1',
+    volume: `pvc-${uid}`,
+    newClaim: 'blog/files',
+    discardedVolume: `pvc-${uid}`,
+  }),
+  createProblem(
+    'backup-failed',
+    clusterRef('backups'),
+    { time, machine: 'host1' },
+    { evidence: quote('error', `cannot read pvc-${uid}`) },
+  ),
+];
+
 describe('the states of servers in the dashboard', () => {
   let lab: DashboardLab;
   let page: Page;
@@ -70,9 +114,16 @@ describe('the states of servers in the dashboard', () => {
     expect(lab.problems.splice(0)).toEqual([]);
   });
 
-  async function serve(lists: Record<string, object>, status = 200): Promise<void> {
+  async function serve(lists: Record<string, object>, status = 200, target = page): Promise<void> {
     for (const [name, json] of Object.entries(lists))
-      await page.route(new RegExp(`servers.nestor.dev/.*/${name}$`), (route) => route.fulfill({ status, json }));
+      await target.route(new RegExp(`servers.nestor.dev/.*/${name}$`), (route) => route.fulfill({ status, json }));
+  }
+  async function report(found: readonly Problem[], target = page): Promise<void> {
+    await target.route('**/api/causes?*', (route) => {
+      const catalogue = route.request().url().includes('language=zh') ? chinese : english;
+      const items = found.map((problem) => listCause(problem, catalogue));
+      return route.fulfill({ json: { items, count: items.length, unread: [], refreshAfterMs: 5_000 } });
+    });
   }
   const verdicts = (tone: string) => page.locator(`.safety .status.${tone}`).allTextContents();
   const button = (name: string) => page.getByRole('button', { name, exact: true }).last();
@@ -87,24 +138,114 @@ describe('the states of servers in the dashboard', () => {
     await serve({ servers, backups, volumes });
     await lab.navigate(page, '/');
     await page.getByText(/host2 is full in 3d.*not measured: host3/).waitFor();
-    await eventually(async () => expect(await verdicts('progress')).toEqual(['9d ago']));
+    await eventually(async () => expect(await verdicts('progress')).toEqual(['Incomplete']));
     await page.getByText('shop1/data has a problem').waitFor();
-    expect(await verdicts('danger')).toEqual(['2', '60 %', '95 %', '3 / 100']);
-    await page.getByText('alerts: off').waitFor();
+    expect(await verdicts('danger')).toEqual(['2 / 3', '60 %', '95 %', '3 / 100']);
+    await page.getByText('last verified: 9d ago').waitFor();
     expect(await page.evaluate('document.documentElement.scrollHeight')).toBe(800);
-    expect(await verdicts('success')).toEqual(['in 40d']);
+    expect(await verdicts('neutral')).toEqual(['Due now', 'Off', 'in 40d']);
     expect(await violations(page)).toEqual([]);
     await serve({ '\\w+': { kind: 'Status', message: 'no server responds' } }, 503);
-    await eventually(async () => expect(await verdicts('neutral')).toEqual(Array(6).fill('Unknown')), 30_000);
+    await eventually(async () => expect(await verdicts('neutral')).toEqual(Array(8).fill('Unknown')), 30_000);
   });
+
+  it.each([
+    ['en', 'Go on with the copy on host2', 'Give up the writes in the snapshot', 'Keep the data under a new claim'],
+    ['zh', '使用 host2 上的副本继续运行', '放弃快照中的写入', '将数据保存到新的申领'],
+  ])(
+    'shows problems without raw text, and takes their steps, in the language %s',
+    async (locale, promote, giveUp, adopt) => {
+      const own = await lab.open('/kinds', { locale, viewport: { width: 1280, height: 1500 } });
+      await serve({ servers, backups, volumes }, 200, own);
+      await report(problems, own);
+      const bodies: object[] = [];
+      await own.route('**/namespaces/shop1/volumes/data/promote', (route) => {
+        bodies.push(route.request().postDataJSON() as object);
+        return route.fulfill({ body: '{"text":"Continues on host2."}\n{"done":true}\n' });
+      });
+      await lab.navigate(own, '/');
+      await own.locator('.button.danger', { hasText: giveUp }).waitFor();
+      await own.locator('.safety .danger').first().waitFor();
+      const adoption = own.locator('summary', { hasText: adopt });
+      await adoption.waitFor();
+      const text = await own.getByRole('main').innerText();
+      for (const raw of [uid, time, 'nestor status', 'systemctl', 'timed out', 'ClaimData'])
+        expect(text).not.toContain(raw);
+      expect(text.includes('does not respond')).toBe(locale === 'en');
+      await adoption.click();
+      await own.getByText(`nestor volume adopt pvc-${uid} --as blog/files`).waitFor();
+      expect(await violations(own)).toEqual([]);
+      await own.getByRole('button', { name: promote }).click();
+      await own.getByRole('dialog').getByText('Continues on host2.').waitFor();
+      expect(bodies).toEqual([{ to: 'host2', dryRun: true }]);
+      await own.context().close();
+    },
+  );
 
   it('leads from a failed backup to the backups, which show it and the next one', async () => {
     await serve({ servers, backups, volumes });
+    await report(problems);
     await lab.navigate(page, '/');
-    await page.getByRole('link', { name: 'Go to the backups' }).click();
-    await button('Take a backup').waitFor();
-    await page.getByText('next backup: due now').waitFor();
-    expect(await page.locator('.notice-title').allTextContents()).toEqual(['the backup was interrupted']);
+    await page.locator('.cause').getByRole('link', { name: 'Backups' }).click();
+    await page.getByText('Next backup: Due now').waitFor();
+    await page.getByText(/The backup of .* on host1 has failed/).waitFor();
+    expect(await page.locator('.cause').count()).toBe(1);
+    expect(await page.locator('td .status').allTextContents()).toEqual(['Incomplete', 'Verified']);
+  });
+
+  it('changes an object for a step, and offers no button to a user who may not', async () => {
+    const subject = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: 'default', name: 'web' };
+    const missing = createProblem('service-account-missing', subject, { name: 'robot', namespace: 'default' });
+    const viewer = await lab.openAs(await lab.serviceAccount('viewer', 'view'), '/kinds');
+    for (const one of [viewer, page]) {
+      await report([missing], one);
+      await lab.navigate(one, '/');
+    }
+    await viewer.getByText('ask an administrator').waitFor();
+    expect(await viewer.locator('.cause').getByRole('button').count()).toBe(0);
+    await viewer.context().close();
+    await button('Create the ServiceAccount').click();
+    await button('Create').click();
+    await eventually(() => lab.cluster.kubectl('get', 'serviceaccount', 'robot'));
+  });
+
+  it('shows no count and no status as good during an outage', async () => {
+    await report([createProblem('component-down', componentRef('node-controller'), {})]);
+    await lab.navigate(page, '/');
+    await page.getByRole('link', { name: /^Nodes ready Unknown last known/ }).click();
+    await page.getByText('the states on this page may be outdated').waitFor();
+    await page.locator('.outage ~ * .status.success').first().waitFor();
+  });
+
+  it('shows a pod on a node that is not ready as unknown, also to a user who may not list nodes', async () => {
+    const { cluster } = lab;
+    const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'silent' } };
+    const status = {
+      phase: 'Running',
+      conditions: [{ type: 'Ready', status: 'False' }],
+      containerStatuses: [
+        { name: 'lost', image: 'web', imageID: '', ready: true, restartCount: 0, state: { running: {} } },
+      ],
+    };
+    await cluster.kubectlWith(JSON.stringify(node), 'create', '-f', '-');
+    await cluster.kubectl('run', 'lost', '--image=web', '--overrides={"spec":{"nodeName":"silent"}}');
+    await cluster.kubectl(
+      'patch',
+      'pod/lost',
+      '--subresource=status',
+      '--type=merge',
+      `--patch=${JSON.stringify({ status })}`,
+    );
+    const member = await lab.openAs(await lab.serviceAccount('member', 'view'));
+    for (const one of [page, member]) {
+      await lab.navigate(one, '/resources/pods');
+      await one.getByRole('row', { name: /lost.*\?\/1.*Unknown/ }).waitFor();
+    }
+    await member.context().close();
+    await lab.navigate(page, '/resources/pods/default/lost');
+    await page.getByRole('region', { name: 'Containers' }).getByText('Unknown').waitFor();
+    await eventually(async () => expect(await page.locator('.status.success').count()).toBe(0));
+    await cluster.kubectl('delete', 'pod/lost', 'node/silent', '--force');
   });
 
   it('shows what a pool has reserved, and what other files use', async () => {

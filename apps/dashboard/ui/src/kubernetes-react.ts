@@ -83,5 +83,5 @@ export function useAccess(request: AccessRequest | undefined): Access | undefine
       isCurrent = false;
     };
   }, [access, key]);
-  return response?.key === key ? response.access : undefined;
+  return response?.key === key ? response?.access : undefined;
 }

@@ -1,4 +1,5 @@
-import type { BackupGaps, BackupList, ServerList, VolumeList } from '#servers-api';
+import type { BackupList, ServerList, VolumeList } from '#servers-api';
+import { useNamespace } from './cluster';
 import { type AccessRequest, ApiError } from './kubernetes';
 import { useCluster } from './kubernetes-react';
 import { type Polled, usePolled } from './use-polled';
@@ -35,7 +36,9 @@ export function useServersList<Name extends keyof Lists>(resource: Name, namespa
 export const hasFailedWith = ({ error }: Polled<unknown>, code: number): boolean =>
   error instanceof ApiError && error.code === code;
 
-export function listGaps(backup: BackupGaps): string[] {
-  const { missingVolumes, partialVolumes = [], namespaceProblems = [], problems } = backup;
-  return [...new Set([...missingVolumes, ...partialVolumes, ...namespaceProblems, ...problems])];
+/** A member of a team gets the backups of the chosen namespace, without sizes and places. Others get the whole backups. */
+export function useBackups(): Polled<BackupList> & { isOfNamespace: boolean } {
+  const namespace = useNamespace();
+  const isOfNamespace = useCluster().ownNamespaces.length > 0;
+  return { ...useServersList('backups', isOfNamespace ? namespace : undefined), isOfNamespace };
 }

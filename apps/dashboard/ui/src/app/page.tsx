@@ -1,4 +1,5 @@
 import { Suspense } from 'react';
+import { OutageNotice } from '../causes';
 import { CreatePage } from '../create';
 import { Notice, onDemand, Spinner } from '../components';
 import { HistoryPage } from '../history';
@@ -29,10 +30,16 @@ const PortForwardsPage = onDemand(async () => (await import('../port-forwards/po
 /** The page of the present address. */
 export function Page() {
   const t = useMessages(messages);
+  const { page } = parsePath(useLocation().path);
+  // The overview shows an outage among its problems.
+  const isOverview = page === 'overview' || page === 'sign-in';
   return (
-    <Suspense fallback={<Spinner label={t.loading} isPage />}>
-      <RoutedPage />
-    </Suspense>
+    <>
+      {!isOverview && <OutageNotice />}
+      <Suspense fallback={<Spinner label={t.loading} isPage />}>
+        <RoutedPage />
+      </Suspense>
+    </>
   );
 }
 

@@ -1,10 +1,9 @@
-import type { ObjectRef } from '#diagnosis';
-import { nameOfType } from '../cluster';
+import type { Evidence } from '#diagnosis';
 import { Age, Icon } from '../components';
-import { defineMessages, useMessages } from '../i18n';
-import { useCluster } from '../kubernetes-react';
-import { Link, objectPath } from '../router';
+import { defineMessages, type Language, useLanguage, useMessages } from '../i18n';
 import { printable } from '../tools/logs/log-line';
+import { type OpenStep, StepList } from './step-list';
+import { ObjectLink, Subject } from './subject';
 import { type ShownCause } from './use-causes';
 
 const messages = defineMessages({
@@ -19,6 +18,7 @@ const messages = defineMessages({
     listens: 'Listens',
     change: 'Last change',
     error: 'Error',
+    details: 'Details',
     affects: 'Affects',
     nextStep: 'Next step',
     more: (count: number) => `and ${count.toLocaleString()} more`,
@@ -34,14 +34,19 @@ const messages = defineMessages({
     listens: '监听',
     change: '最近变更',
     error: '错误',
+    details: '详情',
     affects: '影响',
     nextStep: '下一步',
     more: (count) => `以及另外 ${count.toLocaleString()} 个`,
   },
 });
 
-export function CauseRow({ cause }: { cause: ShownCause }) {
+const uid = /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/;
+const isoTime = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g;
+
+export function CauseRow({ cause, open }: { cause: ShownCause; open: OpenStep }) {
   const t = useMessages(messages);
+  const language = useLanguage();
   const { severity, object, summary, evidence, affected, affectedCount, nextStep, since } = cause;
   return (
     <li className={`cause ${severity}`}>
@@ -49,17 +54,18 @@ export function CauseRow({ cause }: { cause: ShownCause }) {
       <div className="cause-text">
         <p className="cause-object">
           <span className="visually-hidden">{t[severity]}: </span>
-          <ObjectLink target={object} />
-          <span className="muted small">{[object.kind, object.namespace].filter(Boolean).join(' · ')}</span>
+          <Subject target={object} />
           <span className="spacer" />
           <span className="muted small">{since && <Age since={since} />}</span>
         </p>
-        <p className="cause-summary">{summary}</p>
+        <p className="cause-summary">{localizeTimes(summary, language)}</p>
         <dl>
           {evidence.map(({ source, text }, index) => (
             <div key={index}>
               <dt>{t[source]}</dt>
-              <dd className="cause-evidence mono">{text.split('\n').map(printable).join('\n')}</dd>
+              <dd>
+                <Quotation source={source} text={text} />
+              </dd>
             </div>
           ))}
           {affected.length > 0 && (
@@ -77,7 +83,10 @@ export function CauseRow({ cause }: { cause: ShownCause }) {
           )}
           <div>
             <dt>{t.nextStep}</dt>
-            <dd>{nextStep}</dd>
+            <dd>
+              {localizeTimes(nextStep, language)}
+              {cause.steps.length > 0 && <StepList cause={cause} open={open} />}
+            </dd>
           </div>
         </dl>
       </div>
@@ -85,10 +94,20 @@ export function CauseRow({ cause }: { cause: ShownCause }) {
   );
 }
 
-function ObjectLink({ target, text = target.name }: { target: ObjectRef; text?: string }) {
-  const type = useCluster().discovery.forObject(target);
-  if (!type) return <span>{text}</span>;
+/** Errors and UIDs are for whoever digs deeper, so they start hidden. */
+function Quotation({ source, text }: Evidence) {
+  const t = useMessages(messages);
+  const quotation = <div className="cause-evidence mono">{text.split('\n').map(printable).join('\n')}</div>;
+  if (source !== 'error' && !uid.test(text)) return quotation;
   return (
-    <Link to={objectPath({ resource: nameOfType(type), namespace: target.namespace, name: target.name })}>{text}</Link>
+    <details>
+      <summary>{t.details}</summary>
+      {quotation}
+    </details>
   );
+}
+
+function localizeTimes(text: string, language: Language): string {
+  const style = { dateStyle: 'medium', timeStyle: 'medium' } as const;
+  return text.replaceAll(isoTime, (time) => new Date(time).toLocaleString(language, style));
 }

@@ -1,1 +1,3 @@
-export { ObjectCauses, OverviewCauses } from './causes';
+export { ClusterCauses, ObjectCauses, OverviewCauses } from './causes';
+export { OutageNotice } from './outage-notice';
+export { hasOutage, useCauses } from './use-causes';

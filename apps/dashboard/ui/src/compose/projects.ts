@@ -1,4 +1,5 @@
 import type * as api from '#api';
+import { hasStaleStatus } from '../pod-status';
 
 export const projectLabel = 'compose.nestor.dev/project';
 const serviceLabel = 'compose.nestor.dev/service';
@@ -13,7 +14,7 @@ export interface ComposeService {
   name: string;
   project: { namespace: string; name: string };
   workload: { resource: string; namespace: string | undefined; name: string };
-  state: 'Running' | 'NotReady' | 'Pending' | 'Completed' | 'Failed' | 'Stopped';
+  state: 'Running' | 'NotReady' | 'Unknown' | 'Pending' | 'Completed' | 'Failed' | 'Stopped';
   runningPod: string | undefined;
   /** As `docker compose ps` prints them, without the address. */
   ports: string[];
@@ -42,7 +43,7 @@ export function groupProjects(
       project: { namespace: namespace ?? '', name: labels[projectLabel] ?? '' },
       workload: { resource, namespace, name },
       state: computeState(replicas),
-      runningPod: replicas.find(isRunning)?.metadata?.name,
+      runningPod: replicas.find((pod) => isRunning(pod) && !hasStaleStatus(pod))?.metadata?.name,
       ports: replicas.some(isRunning) ? publishedPorts(own.filter(isRunning), services.filter(isOwn)) : [],
       dependencies: annotations['compose.nestor.dev/depends-on']?.split(',') ?? [],
     };
@@ -63,7 +64,7 @@ function computeState(pods: readonly api.Pod[]): ComposeService['state'] {
   const containers = pods.flatMap(({ status }) => status?.containerStatuses ?? []);
   const conditions = pods.flatMap(({ status }) => status?.conditions ?? []);
   if (conditions.some(({ type, status }) => type === 'Ready' && status === 'True')) return 'Running';
-  // Containers keep their last status when their node stops responding.
+  if (pods.some(hasStaleStatus)) return 'Unknown';
   if (containers.some(({ ready }) => ready)) return 'NotReady';
   // `nestor compose stop` ends pods by their deadline.
   if (pods.every(({ status }) => status?.reason === 'DeadlineExceeded')) return 'Stopped';

@@ -38,3 +38,9 @@ it('calls an object missing only if its kind can be listed', () => {
   expect(missing(contents)).toEqual([]);
   expect(missing({ ...contents, secrets: [] })).toEqual(['keys']);
 });
+
+it('shows a pod on a node that is not ready as unknown', () => {
+  const status = { conditions: [{ type: 'Ready', status: 'False' }], containerStatuses: [{ ready: true }] };
+  const pod = { ...object('Pod', 'web', { containers: [{}] }), status };
+  expect(buildGraph({ pods: [pod] })).toMatchObject([{ status: { text: 'Unknown' } }]);
+});

@@ -2,6 +2,7 @@ import { type Ingress, type Pod, type Route, type Service } from '../api-types';
 import { type Tone } from '../components/status-tone';
 import { type KubernetesObject } from '../kubernetes';
 import { backendsOf, podLabelsOf, reaches, referencesOf } from '../object/references';
+import { hasStaleStatus } from '../pod-status';
 
 /** What the map shows, in the order in which a request passes it. */
 export const mappedResources = {
@@ -121,7 +122,9 @@ function statusOf(object: KubernetesObject): MapNode['status'] {
   return { text: `${ready}/${desired}`, tone: ready < desired ? 'progress' : 'success' };
 }
 
-function podStatus({ spec, status }: Pod): MapNode['status'] {
+function podStatus(pod: Pod): MapNode['status'] {
+  const { spec, status } = pod;
+  if (hasStaleStatus(pod)) return { text: 'Unknown', tone: 'danger' };
   if (status?.phase === 'Succeeded') return { text: status.phase, tone: 'neutral' };
   if (status?.phase === 'Failed') return { text: status.phase, tone: 'danger' };
   const ready = status?.containerStatuses?.filter((container) => container.ready).length ?? 0;

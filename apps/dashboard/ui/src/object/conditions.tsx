@@ -1,7 +1,9 @@
 import type { Condition } from '#machinery';
+import { type Pod } from '../api-types';
 import { Age, PlainTable, Section, Status, type Tone } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject } from '../kubernetes';
+import { hasStaleStatus } from '../pod-status';
 import { conditionTone } from './condition-tone';
 
 const messages = defineMessages({
@@ -14,11 +16,16 @@ export function Conditions({ object }: { object: KubernetesObject & { status?: {
   const conditions = object.status?.conditions;
   // Custom resources may use the field for something else.
   if (!Array.isArray(conditions) || conditions.length === 0) return undefined;
+  const isStale = object.kind === 'Pod' && hasStaleStatus(object as Pod);
+  const toneOf = (condition: Condition): Tone => {
+    const tone = conditionTone(condition);
+    return isStale && tone === 'success' ? 'neutral' : tone;
+  };
   return (
     <Section title={t.title}>
       <PlainTable columns={[t.type, t.reason, t.message, t.since]}>
         {(conditions as Condition[]).map((condition) => (
-          <ConditionRow key={condition.type} condition={condition} tone={conditionTone(condition)} />
+          <ConditionRow key={condition.type} condition={condition} tone={toneOf(condition)} />
         ))}
       </PlainTable>
     </Section>

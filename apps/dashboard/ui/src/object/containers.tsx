@@ -3,6 +3,7 @@ import { Age, PlainTable, Section, Status } from '../components';
 import { type Tone, statusTone } from '../components/status-tone';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject } from '../kubernetes';
+import { hasStaleStatus } from '../pod-status';
 import { podSpecOf } from './references';
 
 const messages = defineMessages({
@@ -55,6 +56,7 @@ export function Containers({ object }: { object: KubernetesObject }) {
             container={container}
             isInitial={initial.includes(container)}
             hasStatus={status !== undefined}
+            isStale={hasStaleStatus({ status })}
             status={statuses.find(({ name }) => name === container.name)}
           />
         ))}
@@ -67,6 +69,7 @@ interface ContainerRowProps {
   container: Container;
   isInitial: boolean;
   hasStatus: boolean;
+  isStale: boolean;
   status: ContainerStatus | undefined;
 }
 
@@ -75,10 +78,10 @@ const list = (resources: Record<string, unknown> = {}) =>
     .map(([name, quantity]) => `${name} ${String(quantity)}`)
     .join(', ');
 
-function ContainerRow({ container, isInitial, hasStatus, status }: ContainerRowProps) {
+function ContainerRow({ container, isInitial, hasStatus, isStale, status }: ContainerRowProps) {
   const t = useMessages(messages);
   const { name, image, ports = [], resources } = container;
-  const { text, tone, since } = describeState(status);
+  const { text, tone, since } = describeState(status, isStale);
   const last = status?.lastState?.terminated;
   return (
     <tr>
@@ -103,8 +106,9 @@ function ContainerRow({ container, isInitial, hasStatus, status }: ContainerRowP
   );
 }
 
-function describeState(status: ContainerStatus | undefined): StateDescription {
+function describeState(status: ContainerStatus | undefined, isStale: boolean): StateDescription {
   const { running, terminated, waiting } = status?.state ?? {};
+  if (running && isStale) return { text: 'Unknown', tone: 'danger' };
   if (running) {
     return {
       text: status?.ready ? 'Running' : 'NotReady',

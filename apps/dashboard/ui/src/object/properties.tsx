@@ -2,8 +2,7 @@ import { type ReactNode, useMemo, useState } from 'react';
 import { Button, Section } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject, type ResourceType } from '../kubernetes';
-import { useCluster, useFeed } from '../kubernetes-react';
-import { Cell, layOutColumns, shownText, useColumnTitle } from '../resource-list';
+import { Cell, layOutColumns, shownText, useColumnTitle, useTable } from '../resource-list';
 
 const messages = defineMessages({
   en: {
@@ -20,8 +19,7 @@ export function Properties({ type, object }: { type: ResourceType; object: Kuber
   const t = useMessages(messages);
   const { namespace, name, labels, annotations } = object.metadata;
   const titleOf = useColumnTitle();
-  const { feeds } = useCluster();
-  const { items, columns } = useFeed(feeds.table(type, { namespace, fieldSelector: `metadata.name=${name}` }));
+  const { items, columns } = useTable(type, { namespace, fieldSelector: `metadata.name=${name}` });
   const [row] = items;
   // The server computes durations such as `5m ago` when it sends the row.
   const arrival = useMemo(() => Date.now(), [row]);

@@ -2,6 +2,7 @@ import { type Ingress, type Pod, type Service } from '../api-types';
 import { nameOfType } from '../cluster';
 import { type KubernetesObject, type ResourceType } from '../kubernetes';
 import { useCluster, useFeed } from '../kubernetes-react';
+import { useTable } from '../resource-list';
 import { listPath } from '../router';
 import { podsOf } from '../tools/common/pods-of';
 import { backendsOf, podLabelsOf, reaches, referencesOf } from './references';
@@ -46,7 +47,7 @@ export function useRelated(type: ResourceType, object: KubernetesObject): Relati
 
   const podType = discovery.find('', 'pods');
   const selection = typeName === 'pods' ? undefined : podsOf(type, object);
-  const podFeed = useFeed(selection && podType && feeds.table(podType, selection));
+  const podFeed = useTable(selection && podType, selection);
   const pods = podFeed?.items ?? [];
   const podGroups: RelatedGroup[] = [];
   if (podType && podFeed) {

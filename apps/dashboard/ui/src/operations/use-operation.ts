@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'react';
+import { listBackupGaps } from '#servers-api';
 import { ApiError, type KubernetesClient } from '../kubernetes';
 import { readProgress } from './progress';
-import { listGaps } from '../servers-api';
 
 export interface Run {
   /** `unknown`: the connection ended before the server reported a result. */
@@ -45,7 +45,7 @@ export function useOperation(client: Pick<KubernetesClient, 'send'>, path: strin
         if (planDigest) update({ planDigest });
         if (text !== undefined) update({ lines: [...current.lines, text.trimEnd()] });
         if (warning) update({ warnings: [...current.warnings, warning] });
-        if (backup) update({ warnings: [...current.warnings, ...listGaps(backup)] });
+        if (backup) update({ warnings: [...current.warnings, ...listBackupGaps(backup)] });
         // The user may go on with the part that is possible.
         if (error && isPartial && body.dryRun) return update({ state: 'done', warnings: [...current.warnings, error] });
         if (error) return update({ state: 'failed', error: new Error(error) });

@@ -1,5 +1,5 @@
 import { type ReactNode } from 'react';
-import { OverviewCauses } from '../causes';
+import { hasOutage, OverviewCauses, useCauses } from '../causes';
 import { Notice } from '../components';
 import { useNamespace } from '../cluster';
 import { defineMessages, useMessages } from '../i18n';
@@ -18,6 +18,8 @@ const messages = defineMessages({
     pods: 'Pods ready',
     deployments: 'Deployments available',
     of: (part: number, total: number) => `${part.toLocaleString()} of ${total.toLocaleString()}`,
+    unknown: 'Unknown',
+    lastKnown: (count: string) => `last known: ${count}`,
     forbidden: 'You may not see the whole cluster',
     choose: 'Choose a namespace above that your account has access to.',
   },
@@ -27,6 +29,8 @@ const messages = defineMessages({
     pods: '就绪的 Pod',
     deployments: '可用的 Deployment',
     of: (part, total) => `${part.toLocaleString()} / ${total.toLocaleString()}`,
+    unknown: '未知',
+    lastKnown: (count) => `最后已知：${count}`,
     forbidden: '您无权查看整个集群',
     choose: '请在上方选择您有权访问的命名空间。',
   },
@@ -38,6 +42,8 @@ export function OverviewPage() {
   const { session } = useSession();
   const namespace = useNamespace();
   const { capacity, nodes, pods, deployments, error } = useOverview();
+  const causes = useCauses({ namespace });
+  const isOutdated = hasOutage(causes);
 
   let content: ReactNode;
   if (error) {
@@ -50,11 +56,12 @@ export function OverviewPage() {
     content = (
       <>
         <div className="tiles">
-          {nodes && <Tile title={t.nodes} to={listPath('nodes')} count={nodes} />}
-          {pods && <Tile title={t.pods} to={listPath('pods')} count={pods} />}
-          {deployments && <Tile title={t.deployments} to={listPath('deployments.apps')} count={deployments} />}
+          {nodes && <Tile title={t.nodes} to={listPath('nodes')} count={nodes} isOutdated={isOutdated} />}
+          {pods && <Tile title={t.pods} to={listPath('pods')} count={pods} isOutdated={isOutdated} />}
+          {deployments && (
+            <Tile title={t.deployments} to={listPath('deployments.apps')} count={deployments} isOutdated={isOutdated} />
+          )}
         </div>
-        <OverviewCauses namespace={namespace} />
         {capacity && <CapacityCard capacity={capacity} />}
         <FairSharesCard />
       </>
@@ -66,6 +73,7 @@ export function OverviewPage() {
         <h1>{t.title}</h1>
         <span className="muted">{[namespace ?? session.cluster, session.version].join(' · ')}</span>
       </div>
+      <OverviewCauses causes={causes} />
       <Safety namespace={namespace} />
       {content}
     </div>
@@ -76,17 +84,21 @@ interface TileProps {
   title: string;
   to: string;
   count: Count;
+  /** During an outage, the statuses that were counted may be old. */
+  isOutdated: boolean;
 }
 
-function Tile({ title, to, count }: TileProps) {
+function Tile({ title, to, count, isOutdated }: TileProps) {
   const t = useMessages(messages);
   const isPartial = count !== 'loading' && count.ready < count.total;
+  const text = count === 'loading' ? '…' : t.of(count.ready, count.total);
   return (
     <Link className="card tile" to={to}>
       <span className="muted">{title}</span>
-      <span className={isPartial ? 'tile-value partial' : 'tile-value'}>
-        {count === 'loading' ? '…' : t.of(count.ready, count.total)}
+      <span className={isPartial && !isOutdated ? 'tile-value partial' : 'tile-value'}>
+        {isOutdated ? t.unknown : text}
       </span>
+      {isOutdated && <span className="muted small">{t.lastKnown(text)}</span>}
     </Link>
   );
 }

@@ -1,11 +1,14 @@
 import { type Pod } from '../api-types';
 import { type KubernetesObject, type Representation, asObjects } from '../kubernetes';
+import { hasStaleStatus } from '../pod-status';
 import { type Resources, isFinished, none, podResources } from './resources';
 
 /** The little that the overview needs of a pod: a large cluster has many. */
 export interface PodSummary extends KubernetesObject {
   phase: string;
   isReady: boolean;
+  /** Its node is not ready, so the state of its containers is unknown. */
+  isStale: boolean;
   /** Whether it takes up a place on a node. */
   holdsResources: boolean;
   requests: Resources;
@@ -22,6 +25,7 @@ export function summarize(pod: Pod): PodSummary {
     metadata: { name, namespace, uid, resourceVersion },
     phase: phase ?? 'Unknown',
     isReady,
+    isStale: hasStaleStatus(pod),
     holdsResources,
     requests: holdsResources ? podResources(pod.spec, 'requests') : none,
     limits: holdsResources ? podResources(pod.spec, 'limits') : none,

@@ -4,3 +4,4 @@ export { layOutColumns } from './columns';
 export { KindsPage } from './kinds-page';
 export { ListPage } from './list-page';
 export { TabLink } from './row-links';
+export { useTable } from './unknown-pods';

@@ -3,7 +3,7 @@ import { Button, Notice, Spinner } from '../components';
 import { findType, nameOfType, setNamespace, useNamespace, useRediscovery, useTypeTitle } from '../cluster';
 import { defineMessages, useMessages } from '../i18n';
 import { type ApiError, type ResourceType } from '../kubernetes';
-import { useCluster, useFeed } from '../kubernetes-react';
+import { useCluster } from '../kubernetes-react';
 import { replaceQuery, useLocation } from '../router';
 import { usePageTitle } from '../router/page-title';
 import { BulkActions, bulkActionsOf } from '../tools';
@@ -12,6 +12,7 @@ import { FilterField } from './filter-field';
 import { ResourceTable } from './resource-table';
 import { RowView, type SortOrder } from './row-view';
 import { deselect, emptySelection, uidOf } from './selection';
+import { useTable } from './unknown-pods';
 import { useUsageColumns } from './usage-columns';
 
 const messages = defineMessages({
@@ -76,13 +77,12 @@ function TypeList({ type }: { type: ResourceType }) {
   const t = useMessages(messages);
   const title = useTypeTitle(type);
   usePageTitle(title);
-  const { feeds } = useCluster();
   const chosen = useNamespace();
   const namespace = type.isNamespaced ? chosen : undefined;
   const { query } = useLocation();
   const labelSelector = query.get('labelSelector') ?? undefined;
   const fieldSelector = query.get('fieldSelector') ?? undefined;
-  const feed = useFeed(feeds.table(type, { namespace, labelSelector, fieldSelector }));
+  const feed = useTable(type, { namespace, labelSelector, fieldSelector });
   const { phase, error, isTruncated } = feed;
   const { items, columns: definitions, isUsageEmpty } = useUsageColumns(type, { namespace, labelSelector }, feed);
 

@@ -1,11 +1,12 @@
 import { useState } from 'react';
-import type { BackupGaps } from '#servers-api';
+import { type BackupGaps, backupState, listBackupGaps } from '#servers-api';
+import { ClusterCauses } from '../causes';
 import { useNamespace } from '../cluster';
 import { Check, Notice, Status, TextField } from '../components';
 import { defineMessages, useMessages } from '../i18n';
-import { useCluster } from '../kubernetes-react';
-import { OperationDialog, RowTable, ServerNotices } from '../operations';
-import { actionAccess, listGaps, serversPath, useServersList } from '../servers-api';
+import { BackupDialog, OperationDialog, RowTable } from '../operations';
+import { judgeNextBackup, verdictMessages } from '../overview/verdicts';
+import { actionAccess, serversPath, useBackups, useServersList } from '../servers-api';
 import { formatBytes } from '../quantity';
 import { ActionButton } from '../tools/actions/object-actions';
 import { PolledPage } from './polled-page';
@@ -15,13 +16,11 @@ const messages = defineMessages({
     title: 'Backups',
     none: 'No backups',
     take: 'Take a backup',
-    takeHint: 'Saves the objects and volumes of all namespaces. Backups beyond the retention are then deleted.',
+    next: (time: string) => `Next backup: ${time}`,
     time: 'Time',
     size: 'Size',
     place: 'Place',
-    missing: 'Missing',
-    nothing: 'Nothing',
-    gaps: (count: number) => (count === 1 ? '1 gap' : `${count} gaps`),
+    state: 'State',
     actions: 'Actions',
     restore: 'Restore',
     source: 'Namespace or claim',
@@ -34,13 +33,11 @@ const messages = defineMessages({
     title: '备份',
     none: '没有备份',
     take: '创建备份',
-    takeHint: '保存所有命名空间的对象和卷，随后删除超出保留数量的备份。',
+    next: (time) => `下次备份：${time}`,
     time: '时间',
     size: '大小',
     place: '位置',
-    missing: '缺失',
-    nothing: '无',
-    gaps: (count) => `${count} 项缺失`,
+    state: '状态',
     actions: '操作',
     restore: '恢复',
     source: '命名空间或卷申领',
@@ -53,21 +50,26 @@ const messages = defineMessages({
 
 export function BackupsPage() {
   const t = useMessages(messages);
-  const namespace = useNamespace();
-  // The list for a namespace has neither sizes nor places.
-  const list = useServersList('backups', useCluster().ownNamespaces.length > 0 ? namespace : undefined);
-  const servers = useServersList('servers').value;
+  const words = useMessages(verdictMessages);
+  const list = useBackups();
+  const servers = useServersList('servers');
+  const next = servers.value && !servers.error ? judgeNextBackup(servers.value, words) : undefined;
+  const empty = list.isOfNamespace ? words.inNoBackup : t.none;
   const [isTaking, setTaking] = useState(false);
   const [restored, setRestored] = useState<string>();
   const access = actionAccess('backups', 'restore');
   return (
-    <PolledPage title={t.title} list={list}>
+    <PolledPage
+      title={t.title}
+      list={list}
+      problems={<ClusterCauses isShown={({ id }) => /backup|backed-up/.test(id)} />}
+    >
       {({ items, warnings }) => (
         <>
-          <div>
+          <div className="page-header">
             <ActionButton label={t.take} access={actionAccess('backups')} run={() => setTaking(true)} />
+            {next && <span className="muted">{t.next(next.text)}</span>}
           </div>
-          {servers && <ServerNotices {...servers} section="backup/" />}
           {warnings.map((warning) => (
             <Notice key={warning} kind="warning" title={warning} />
           ))}
@@ -75,12 +77,12 @@ export function BackupsPage() {
             <RowTable
               rows={items.toReversed()}
               rowKey={({ server, name }) => `${server}/${name}`}
-              empty={t.none}
+              empty={warnings.length > 0 ? words.unknown : empty}
               columns={[
                 [t.time, ({ createdAt }) => new Date(createdAt).toLocaleString()],
                 [t.size, ({ bytes }) => (bytes ? formatBytes(bytes) : '–')],
                 [t.place, ({ url, server }) => (url ? `${url} (${server})` : '–')],
-                [t.missing, (backup) => <Gaps {...backup} />],
+                [t.state, (backup) => <BackupState {...backup} />],
                 [
                   t.actions,
                   ({ name }) => <ActionButton label={t.restore} access={access} run={() => setRestored(name)} />,
@@ -88,16 +90,7 @@ export function BackupsPage() {
               ]}
             />
           </div>
-          {isTaking && (
-            <OperationDialog
-              title={t.take}
-              submit={t.take}
-              path={serversPath(undefined, 'backups')}
-              onClose={() => setTaking(false)}
-            >
-              <p>{t.takeHint}</p>
-            </OperationDialog>
-          )}
+          {isTaking && <BackupDialog onClose={() => setTaking(false)} />}
           {restored && <RestoreDialog backup={restored} onClose={() => setRestored(undefined)} />}
         </>
       )}
@@ -105,14 +98,14 @@ export function BackupsPage() {
   );
 }
 
-function Gaps(backup: BackupGaps) {
-  const t = useMessages(messages);
-  const gaps = listGaps(backup);
-  if (gaps.length === 0) return <Status tone="success">{t.nothing}</Status>;
+function BackupState(backup: BackupGaps) {
+  const t = useMessages(verdictMessages);
+  if (backupState(backup) === 'verified') return <Status tone="success">{t.verified}</Status>;
+  const gaps = listBackupGaps(backup);
   return (
     <details open={gaps.length <= 3}>
       <summary>
-        <Status tone="danger">{t.gaps(gaps.length)}</Status>
+        <Status tone="progress">{t.incomplete}</Status>
       </summary>
       <p className="plain-text">{gaps.join('\n')}</p>
     </details>

@@ -22,17 +22,20 @@ const messages = defineMessages({
 interface PolledPageProps<T> {
   title: string;
   list: Polled<T>;
+  /** Shown also if the list cannot be read, since a problem may explain that. */
+  problems: ReactNode;
   children: (value: T) => ReactNode;
 }
 
 /** After an error the content stays, without its colours, so that an open dialog goes on. */
-export function PolledPage<T>({ title, list, children }: PolledPageProps<T>) {
+export function PolledPage<T>({ title, list, problems, children }: PolledPageProps<T>) {
   const t = useMessages(messages);
   usePageTitle(title);
   const { value, error } = list;
   return (
     <div className="object-page">
       <h1>{title}</h1>
+      {problems}
       {hasFailedWith(list, 404) ? <Notice kind="empty" title={t.noServers} /> : error && <RequestError error={error} />}
       {!value && !error && <Spinner label={t.loading} isPage />}
       {value && error && <p>{t.outdated}</p>}

@@ -1,6 +1,7 @@
 import type { Disk, Machine } from '#servers-api';
 import { type Node } from '../api-types';
-import { Notice, Section, Status } from '../components';
+import { ClusterCauses } from '../causes';
+import { Section, Status } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { useCluster, useFeed } from '../kubernetes-react';
 import { useServersList } from '../servers-api';
@@ -17,6 +18,9 @@ const messages = defineMessages({
     worker: 'Worker',
     node: 'Details of the node',
     cordoned: 'Cordoned',
+    silent: 'Unknown: it does not respond',
+    notReady: 'Not ready',
+    failing: (name: string) => `${name}: not ready`,
     components: 'Components',
     data: 'Data disk',
     pool: 'Pool of replicated volumes',
@@ -37,6 +41,9 @@ const messages = defineMessages({
     worker: '工作节点',
     node: '节点详情',
     cordoned: '已封锁',
+    silent: '未知：没有响应',
+    notReady: '未就绪',
+    failing: (name) => `${name}：未就绪`,
     components: '组件',
     data: '数据盘',
     pool: '复制卷的存储池',
@@ -53,16 +60,23 @@ const messages = defineMessages({
   },
 });
 
+const subjectKinds = new Set(['Node', 'Machine', 'Component', 'Cluster']);
+
 export function ServersPage() {
   const t = useMessages(messages);
   return (
-    <PolledPage title={t.title} list={useServersList('servers')}>
+    <PolledPage
+      title={t.title}
+      list={useServersList('servers')}
+      problems={<ClusterCauses isShown={({ object }) => subjectKinds.has(object.kind)} />}
+    >
       {({ items }) => items.map((machine) => <MachineCard key={machine.name} {...machine} />)}
     </PolledPage>
   );
 }
 
-function MachineCard({ name, role, address, version, problem, components, disks }: Machine) {
+function MachineCard({ name, role, address, version, problem, isSilent, ...lastReport }: Machine) {
+  const { components, disks } = isSilent ? { components: [], disks: [] } : lastReport;
   const t = useMessages(messages);
   const { discovery, feeds } = useCluster();
   const type = discovery.find('', 'nodes');
@@ -72,11 +86,18 @@ function MachineCard({ name, role, address, version, problem, components, disks 
       <div className="stack section-note">
         <p>{[t[role], address, version, node?.spec?.unschedulable && t.cordoned].filter(Boolean).join(' · ')}</p>
         <Link to={objectPath({ resource: 'nodes', name })}>{t.node}</Link>
-        {problem && <Notice kind="error" title={problem} />}
+        {(isSilent || problem) && (
+          <details>
+            <summary>
+              <Status tone="danger">{isSilent ? t.silent : t.notReady}</Status>
+            </summary>
+            <p className="plain-text">{problem}</p>
+          </details>
+        )}
         <div className="action-buttons" role="group" aria-label={t.components}>
           {components.map((one) => (
             <Status key={one.name} tone={one.problem ? 'danger' : 'success'}>
-              {one.problem ? `${one.name}: ${one.problem}` : one.name}
+              {one.problem ? t.failing(one.name) : one.name}
             </Status>
           ))}
         </div>

@@ -3,7 +3,7 @@ import type { Snapshot, Volume } from '#servers-api';
 import { Age, Section } from '../components';
 import { useDashboardApi } from '../dashboard-api';
 import { useMessages } from '../i18n';
-import { RowTable } from '../operations';
+import { RowTable, volumeMessages, type VolumeRequest } from '../operations';
 import { actionAccess } from '../servers-api';
 import { formatBytes } from '../quantity';
 import { ActionButton } from '../tools/actions/object-actions';
@@ -11,8 +11,6 @@ import { RequestError } from '../tools/common/request-error';
 import { Chart } from '../tools/usage/chart';
 import { PeriodSelect } from '../tools/usage/usage-charts';
 import { usePolled } from '../use-polled';
-import { type VolumeRequest } from './volume-dialog';
-import { volumeMessages } from './volume-messages';
 
 export function VolumeDetails({ volume, open }: { volume: Volume; open: (request: VolumeRequest) => void }) {
   const t = useMessages(volumeMessages);
@@ -57,7 +55,7 @@ export function VolumeDetails({ volume, open }: { volume: Volume; open: (request
   );
 }
 
-function UsageChart({ claim, usedBytes }: Volume) {
+function UsageChart({ claim, usedBytes, isPrimaryReady }: Volume) {
   const t = useMessages(volumeMessages);
   const api = useDashboardApi();
   const [hours, setHours] = useState(24);
@@ -73,7 +71,7 @@ function UsageChart({ claim, usedBytes }: Volume) {
   const now = Date.now() / 1000;
   // The first point makes the axis span the whole period.
   const times = [now - hours * 3600, ...samples.map(({ time }) => Date.parse(time) / 1000), now];
-  const values = [null, ...samples.map(({ storage }) => storage), usedBytes ?? null];
+  const values = [null, ...samples.map(({ storage }) => storage), isPrimaryReady ? (usedBytes ?? null) : null];
   const line = { label: t.used, color: '--log-3', values };
   return (
     <>

@@ -1,16 +1,16 @@
 import { useState } from 'react';
-import type { UnclaimedData, Volume } from '#servers-api';
+import type { ObjectRef } from '#diagnosis';
+import type { Standby, UnclaimedData, Volume } from '#servers-api';
+import { ClusterCauses } from '../causes';
 import { useNamespace } from '../cluster';
 import { Age, formatAge, onDemand, Section, Status } from '../components';
 import { useMessages } from '../i18n';
-import { RowTable } from '../operations';
+import { RowTable, VolumeDialog, volumeMessages, type VolumeRequest } from '../operations';
 import { actionAccess, useServersList } from '../servers-api';
 import { formatBytes } from '../quantity';
 import { Link, useLocation } from '../router';
 import { ActionButton } from '../tools/actions/object-actions';
 import { PolledPage } from './polled-page';
-import { VolumeDialog, type VolumeRequest } from './volume-dialog';
-import { volumeMessages } from './volume-messages';
 
 const VolumeDetails = onDemand(async () => (await import('./volume-details')).VolumeDetails);
 
@@ -19,13 +19,21 @@ export function VolumesPage() {
   const t = useMessages(volumeMessages);
   const namespace = useNamespace();
   const chosen = useLocation().query.get('claim');
-  const list = useServersList('volumes', chosen?.split('/')[0] ?? namespace);
+  const scope = chosen?.split('/')[0] ?? namespace;
+  const list = useServersList('volumes', scope);
   // The dialog outlives the row that has opened it.
   const [request, setRequest] = useState<VolumeRequest>();
   const isShown = ({ claim }: { claim?: string }) => !chosen || claim === chosen;
+  const isSubject = ({ kind, namespace: own, name }: ObjectRef) =>
+    (kind === 'PersistentVolumeClaim' && isShown({ claim: `${own}/${name}` })) ||
+    (kind === 'ClaimData' && isShown({ claim: name }));
   const volume = list.value?.items.find(({ claim }) => claim === chosen);
   return (
-    <PolledPage title={chosen ?? t.title} list={list}>
+    <PolledPage
+      title={chosen ?? t.title}
+      list={list}
+      problems={<ClusterCauses namespace={scope} isShown={({ object }) => isSubject(object)} />}
+    >
       {({ items, unclaimed }) => (
         <>
           <VolumeTable volumes={items.filter(isShown)} />
@@ -40,14 +48,20 @@ export function VolumesPage() {
 
 function VolumeTable({ volumes }: { volumes: readonly Volume[] }) {
   const t = useMessages(volumeMessages);
-  const usage = ({ usedBytes, bytes }: Volume) =>
-    `${usedBytes === undefined ? '?' : formatBytes(usedBytes)} / ${formatBytes(bytes)}`;
-  const server = ({ primary, movingTo, isPrimaryReady, problem = isPrimaryReady ? '' : t.notReady }: Volume) => {
+  const usage = ({ usedBytes, bytes, isPrimaryReady }: Volume) =>
+    `${usedBytes === undefined || !isPrimaryReady ? t.unknown : formatBytes(usedBytes)} / ${formatBytes(bytes)}`;
+  const server = ({ primary, movingTo, isPrimaryReady, cause, problem }: Volume) => {
     const place = movingTo ? `${primary} → ${movingTo}` : primary;
-    return problem ? <Status tone="danger">{`${place}: ${problem}`}</Status> : place;
+    // A problem of the catalogue is explained above the table, in the user's language.
+    const trouble = cause ? t.failing : problem;
+    const state = isPrimaryReady ? trouble : t.notReady;
+    const tone = cause?.severity === 'warning' ? 'progress' : 'danger';
+    return state ? <Status tone={tone}>{`${place}: ${state}`}</Status> : place;
   };
-  const copy = ({ node, ageSeconds }: Volume['standbys'][number]) =>
-    `${node} (${ageSeconds === null ? t.noCopy : formatAge(ageSeconds * 1000)})`;
+  const copy = ({ node, ageSeconds, isReady }: Standby) => {
+    if (isReady === false) return `${node} (${t.notReady})`;
+    return `${node} (${ageSeconds === null ? t.noCopy : formatAge(ageSeconds * 1000)})`;
+  };
   return (
     <div className="card">
       <RowTable

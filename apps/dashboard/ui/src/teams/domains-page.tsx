@@ -1,6 +1,6 @@
 import { useState } from 'react';
 import type { AcmeStatus } from '#acme';
-import { useCauses } from '../causes/use-causes';
+import { useCauses } from '../causes';
 import { useNamespace } from '../cluster';
 import { Spinner, Status } from '../components';
 import { defineMessages, useMessages } from '../i18n';
@@ -60,7 +60,7 @@ export function DomainsPage() {
   const records = usePolled((signal) => loadRecords(cluster, ownNames, signal), [cluster, ownNames.join()]);
   const causes = useCauses({ namespace });
   const findCause = ({ kind, source }: Domain) =>
-    causes.list?.items.find(({ object, affected }) =>
+    causes.value?.items.find(({ object, affected }) =>
       [object, ...affected].some(
         (one) => one.kind === kind && one.namespace === source.namespace && one.name === source.name,
       ),

@@ -34,11 +34,12 @@ const messages = defineMessages({
 
 const policies = ['Background', 'Foreground', 'Orphan'] as const;
 
-export function DeleteDialog({ type, object, requests, onDone, onDeleted, onClose }: ActionDialogContext) {
+export function DeleteDialog(props: ActionDialogContext & { startsForced?: boolean }) {
+  const { type, object, requests, startsForced = false, onDone, onDeleted, onClose } = props;
   const t = useMessages(messages);
   const { name = '' } = object.metadata;
   const [policy, setPolicy] = useState<(typeof policies)[number]>('Background');
-  const [isForced, setForced] = useState(false);
+  const [isForced, setForced] = useState(startsForced);
   const [typed, setTyped] = useState('');
   const warning = useDeletionWarning(type);
   return (

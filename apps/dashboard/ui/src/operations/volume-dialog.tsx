@@ -3,13 +3,13 @@ import { Notice, TextField } from '../components';
 import { useMessages } from '../i18n';
 import { patchTypes } from '../kubernetes';
 import { useCluster } from '../kubernetes-react';
-import { OperationDialog } from '../operations';
 import { parseQuantity } from '../quantity';
 import { serversPath } from '../servers-api';
 import { ActionDialog } from '../tools/actions/action-dialog';
+import { OperationDialog } from './operation-dialog';
 import { volumeMessages } from './volume-messages';
 
-type ServerAction = 'snapshot' | 'rollback' | 'promote' | 'undelete' | 'delete-snapshot' | 'accept-loss';
+type ServerAction = 'snapshot' | 'restore' | 'rollback' | 'promote' | 'undelete' | 'delete-snapshot' | 'accept-loss';
 
 export interface VolumeRequest {
   action: ServerAction | 'expand';
@@ -17,11 +17,14 @@ export interface VolumeRequest {
   claim: string;
   snapshot?: string;
   volume?: string;
+  /** Fills the text field of the action. The plan is then shown at once. */
+  fieldValue?: string;
 }
 
-/** `field` is an optional text in the request. An action with a plan can lose data. */
+/** `field` is a text in the request. An action with a plan can lose data. */
 const forms: Record<ServerAction, { field?: 'as' | 'to'; hasPlan?: true; warning?: 'deletion' | 'loss' }> = {
   snapshot: { field: 'as' },
+  restore: { field: 'as' },
   rollback: { hasPlan: true },
   promote: { field: 'to', hasPlan: true },
   undelete: { field: 'as', hasPlan: true },
@@ -29,10 +32,11 @@ const forms: Record<ServerAction, { field?: 'as' | 'to'; hasPlan?: true; warning
   'accept-loss': { hasPlan: true, warning: 'loss' },
 };
 
-export function VolumeDialog({ action, claim, snapshot, volume, onClose }: VolumeRequest & { onClose: () => void }) {
+export function VolumeDialog(props: VolumeRequest & { onClose: () => void }) {
+  const { action, claim, snapshot, volume, fieldValue, onClose } = props;
   const t = useMessages(volumeMessages);
   const { client } = useCluster();
-  const [text, setText] = useState('');
+  const [text, setText] = useState(fieldValue ?? '');
   const [namespace, name = ''] = claim.split('/');
   const frame = { title: [t[action], claim, snapshot].filter(Boolean).join(' · '), submit: t[action], onClose };
   if (action === 'expand') {
@@ -51,16 +55,21 @@ export function VolumeDialog({ action, claim, snapshot, volume, onClose }: Volum
   }
   const { field, hasPlan, warning } = forms[action];
   const notice = warning && <Notice kind="warning" title={t[warning]} />;
+  const isCopy = action === 'restore';
   return (
     <OperationDialog
       {...frame}
       path={serversPath(namespace, 'volumes', name, action)}
       body={{ snapshot, volume, ...(field && text && { [field]: text }) }}
       hasPlan={hasPlan}
-      plansAtOnce={field === undefined}
+      plansAtOnce={field === undefined || fieldValue !== undefined}
       confirmName={hasPlan ? name : undefined}
     >
-      {field ? <TextField label={t[field]} value={text} onChange={setText} /> : notice}
+      {field ? (
+        <TextField label={isCopy ? t.copyName : t[field]} required={isCopy} value={text} onChange={setText} />
+      ) : (
+        notice
+      )}
     </OperationDialog>
   );
 }

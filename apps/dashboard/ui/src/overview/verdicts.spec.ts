@@ -1,0 +1,52 @@
+import { type BackupList, type ServerList, type Volume } from '#servers-api';
+import { judgeBackups, judgeDisks, judgeStandbys, judgeVolumes, verdictMessages } from './verdicts';
+
+const t = verdictMessages.en;
+const backup = {
+  name: 'a',
+  createdAt: new Date(Date.now() - 3_600_000).toISOString(),
+  missingVolumes: [],
+  problems: [],
+};
+
+it.each<[string, Partial<BackupList>, boolean, object]>([
+  ['a complete backup', { items: [backup] }, false, { tone: 'success', text: 'Verified', detail: '60m ago' }],
+  [
+    'a backup that lacks files',
+    { items: [{ ...backup, partialVolumes: ['shop/data'] }] },
+    false,
+    { tone: 'progress', text: 'Incomplete', detail: '60m ago' },
+  ],
+  ['a namespace that is younger than all backups', {}, true, { text: 'In no backup yet' }],
+  ['a list that could not be read', { warnings: ['timed out'] }, true, { tone: 'neutral', text: 'Unknown' }],
+])('names the state of %s', (_, list, isOfNamespace, verdict) => {
+  expect(judgeBackups({ items: [], warnings: [], ...list }, t, isOfNamespace)).toMatchObject(verdict);
+});
+
+describe('the last report of a silent machine', () => {
+  const volume = {
+    claim: 'shop/data',
+    bytes: 100,
+    usedBytes: 10,
+    isPrimaryReady: true,
+    standbys: [],
+  } as unknown as Volume;
+
+  it('is not the usage of a volume', () => {
+    const silent = { ...volume, claim: 'blog/data', usedBytes: 50, isPrimaryReady: false };
+    expect(judgeVolumes({ items: [volume, silent], unclaimed: [] }, t)).toMatchObject({
+      tone: 'neutral',
+      text: '10 %',
+    });
+  });
+
+  it('is not a standby', () => {
+    const items = [{ ...volume, standbys: [{ node: 'host2', ageSeconds: 1, isReady: false }] }];
+    expect(judgeStandbys({ items, unclaimed: [] }, t)).toMatchObject({ tone: 'progress', text: '1 / 1' });
+  });
+
+  it('is not the usage of a disk', () => {
+    const items = [{ name: 'host2', isSilent: true, disks: [{ bytes: 100, usedBytes: 1 }] }];
+    expect(judgeDisks({ items } as unknown as ServerList, t)).toBeUndefined();
+  });
+});
