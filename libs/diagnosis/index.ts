@@ -40,7 +40,7 @@ export {
   type Snapshot,
   type TlsCertificate,
 } from './src/snapshot';
-export { type Catalogue, english, textOf, translate } from './src/texts/catalogue';
+export { type Catalogue, english, translate } from './src/texts/catalogue';
 export { wantedLogs } from './src/wanted-logs';
 export { type ConnectionTrace, traceConnection } from './src/connection';
 export { finding } from './src/finding';

@@ -28,7 +28,7 @@ export interface Evidence {
 /** A command that a problem advises. It has no flags that select a cluster, because those depend on the reader. */
 export interface Step {
   readonly id: StepId;
-  /** In English. `textOf` gives other languages. */
+  /** In English. `translate` gives other languages. */
   readonly purpose: string;
   /** The program and its arguments. The user replaces text in `<>`. */
   readonly command: readonly string[];
@@ -50,7 +50,7 @@ export interface Problem {
   /** The subject, by the name that users gave it. For pods this is their workload, and for a volume its claim. */
   readonly object: ObjectRef;
   readonly field?: Field;
-  /** In English. `textOf` gives other languages. */
+  /** In English. `translate` gives other languages. */
   readonly summary: string;
   /** What to do, in words. It comes before the steps. */
   readonly nextStep: string;

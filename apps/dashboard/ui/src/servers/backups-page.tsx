@@ -1,4 +1,5 @@
 import { useState } from 'react';
+import type { Problem } from '#diagnosis';
 import { type BackupGaps, backupState, listBackupGaps } from '#servers-api';
 import { ClusterCauses } from '../causes';
 import { useNamespace } from '../cluster';
@@ -48,6 +49,9 @@ const messages = defineMessages({
   },
 });
 
+const isAboutBackups = ({ id, object }: Problem): boolean =>
+  (object.kind === 'Cluster' && object.name === 'backups') || id === 'store-backup-failed';
+
 export function BackupsPage() {
   const t = useMessages(messages);
   const words = useMessages(verdictMessages);
@@ -59,11 +63,7 @@ export function BackupsPage() {
   const [restored, setRestored] = useState<string>();
   const access = actionAccess('backups', 'restore');
   return (
-    <PolledPage
-      title={t.title}
-      list={list}
-      problems={<ClusterCauses isShown={({ id }) => /backup|backed-up/.test(id)} />}
-    >
+    <PolledPage title={t.title} list={list} problems={<ClusterCauses isShown={isAboutBackups} />}>
       {({ items, warnings }) => (
         <>
           <div className="page-header">
