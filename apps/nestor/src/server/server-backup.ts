@@ -1,7 +1,9 @@
+import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
-import { type AdministratorOptions } from '#cluster';
+import { type AdministratorOptions, readCredentials } from '#cluster';
 import { formatBytes, formatTime, UserError } from '#machinery';
 import { type BackupList, backupState } from '#servers-api';
+import { ServersClient } from '#servers-api/client';
 import { alignColumns, type OutputOptions, printJson, reserveStandardOutput, terminalDialog } from '#terminal';
 import { backupProblems, ClusterBackups, restoreFromBackup } from '../../../server';
 import { findRemoteServers } from '../options/remote-servers';
@@ -12,6 +14,8 @@ interface S3Options {
   readonly s3CredentialsFile?: string;
   readonly s3CaFile?: string;
 }
+
+type RestoreOptions = Parameters<typeof restoreFromBackup>[2];
 
 const goesOn = 'Note: this runs on a server, and goes on if you interrupt the command.';
 
@@ -65,8 +69,8 @@ export async function showBackups(
 }
 
 /** `nestor server backup restore`. Through the API, it takes the backups that `list` prints. */
-export async function restorePart(backup: string, options: Parameters<typeof restoreFromBackup>[2]): Promise<void> {
-  const servers = await findRemoteServers(options);
+export async function restorePart(backup: string, options: RestoreOptions): Promise<void> {
+  const servers = (await findRemoteServers(options)) ?? (await findServersWithFile(backup, options));
   if (servers === undefined) return restoreFromBackup(terminalDialog, backup, options);
   if (!options.dryRun) console.error(goesOn);
   await servers.run(
@@ -74,6 +78,14 @@ export async function restorePart(backup: string, options: Parameters<typeof res
     { type: 'backups/restore', namespace: '', name: posix.basename(backup), options },
     options,
   );
+}
+
+/** Undefined unless the backup is a file that only another server has. The servers' API passes the restore on to that server. */
+async function findServersWithFile(backup: string, options: RestoreOptions): Promise<ServersClient | undefined> {
+  // The API takes no key file, because the path would name a file on this machine.
+  if (!posix.isAbsolute(backup) || existsSync(backup) || options.keyFile !== undefined) return undefined;
+  const isListed = (await backupsIn(options).list(undefined, {})).some(({ url }) => url === backup);
+  return isListed ? new ServersClient(await readCredentials(options)) : undefined;
 }
 
 /** `nestor server backup read`. */
