@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, 
 import { dirname, join } from 'node:path';
 import { removeDirectory } from '#host';
 import { healthPorts, sharingProcesses } from '#cluster';
+import { type Problem } from '#diagnosis';
 import { type ClusterStatus } from '../../apps/server';
 import { removeCgroups } from '../engine/network/machine';
 import { NamespaceLab } from '../engine/network/namespace-lab';
@@ -23,6 +24,9 @@ const SHUT_DOWN_DISK = `perl -e 'open(my $disk, "<", "/var/lib") or die $!; ioct
 /** Distributions boot without this module. The stand-in for `modprobe` brings it back. */
 const UNLOAD_BR_NETFILTER = `for sysctl in /proc/sys/net/bridge/bridge-nf-call-*; do echo 0 >$sysctl; done
 mount -t tmpfs -o ro none /proc/sys/net/bridge`;
+
+/** Selects a problem by its ID, and optionally by the name of its subject and by some of its parameters. */
+type ProblemPattern = Pick<Problem, 'id'> & Partial<Pick<Problem, 'params'>> & { readonly subject?: string };
 
 export interface LabOptions {
   /** Each /var/lib is an ext4 file system of its own, so that `cutPower` works. `path` then needs a host that runs. */
@@ -76,7 +80,7 @@ export class HostCommand {
 
 /**
  * Empty machines on one network, for `nestor server`. Each has its own network, processes, mounts, host name and /var/lib, and `nestor`
- * and `kubectl` in its PATH, with stand-ins for `sudo`, `systemctl` and `modprobe`. Commands start in the checkout.
+ * and `kubectl` in its PATH, with stand-ins for `sudo`, `systemctl`, `journalctl` and `modprobe`. Commands start in the checkout.
  * Nestor itself finds only the programs of docs/reference/host.md, those in the host's /run/programs, and what a command puts before PATH.
  *
  *     switch ─┬─ host1 10.0.0.11
@@ -192,6 +196,20 @@ export class ServersLab extends NamespaceLab {
     await command.exitCode;
     if (command.stdout === '') throw new Error(`${host}: nestor status: ${command.output}`);
     return JSON.parse(command.stdout) as ClusterStatus;
+  }
+
+  /** Resolves with the problem when `nestor status` on the host has it. */
+  waitForProblem(host: string, { id, subject, params = {} }: ProblemPattern): Promise<Problem> {
+    const isWanted = (problem: Problem): boolean =>
+      problem.id === id &&
+      problem.object.name === (subject ?? problem.object.name) &&
+      Object.entries(params).every(([name, value]) => problem.params[name] === value);
+    return eventually(async () => {
+      const { causes = [], problems } = await this.status(host);
+      const found = causes.find(isWanted);
+      if (found === undefined) throw new Error(`${host} does not report ${id}, but:\n${problems.join('\n')}`);
+      return found;
+    }, START_MS / 2);
   }
 
   /** Resolves when `nestor status` succeeds on the host. */
@@ -323,7 +341,7 @@ export class ServersLab extends NamespaceLab {
     mkdirSync(join(this.directory, 'bin'));
     symlinkSync(join(checkout, 'bin/nestor'), join(this.directory, 'bin/nestor'));
     symlinkSync(await kubectlPath('v36'), join(this.directory, 'bin/kubectl'));
-    for (const name of ['sudo', 'systemctl', 'modprobe'])
+    for (const name of ['sudo', 'systemctl', 'journalctl', 'modprobe'])
       symlinkSync(join(__dirname, 'stand-ins', name), join(this.directory, 'bin', name));
     linkDocumentedPrograms(join(this.directory, 'programs'), this.options.hasOldestVersions ?? false);
     mkdirSync(join(this.directory, 'entry'));

@@ -136,7 +136,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
   },
   diagnosis: {
     sources: ['libs/diagnosis/', 'libs/inspection/', 'libs/support-bundle/'],
-    suites: ['e2e/diagnosis/', 'server/operations/'],
+    suites: ['e2e/diagnosis/', 'server/operations/', 'server/advice/'],
   },
   'test kit and operators': {
     sources: ['apps/test-kit/', 'libs/operator/', 'libs/operator-project/', 'examples/operator/'],

@@ -49,7 +49,7 @@ export const englishClusterProblems = {
   'store-no-leader': {
     summary: 'The store has no leader, so the API is unavailable: {responding} of {total} members respond.',
     nextStep: 'Check that the members run, and reach each other.',
-    steps: ['read-process-log'],
+    steps: ['show-store-status', 'read-process-log'],
   },
   'store-full': {
     summary: 'The store has reached its quota, and refuses writes.',
