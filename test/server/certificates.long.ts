@@ -98,7 +98,8 @@ describe('certificates on three servers', () => {
     const cause = 'short.test resolves to 10.0.0.53';
     await eventually(async () => expect(await sh('kubectl get acmecertificates')).toContain(cause), 60_000);
     await expectServed('short', 0);
-    await expect(sh('nestor status')).rejects.toThrow(new RegExp(`default/short expire.*its renewal fails: ${cause}`));
+    const { evidence } = await lab.waitForProblem('host1', { id: 'domain-certificate-failing', subject: 'short' });
+    expect(evidence[0]?.text).toContain(cause);
     expect(await sh('nestor why ingress/short || true')).toContain(cause);
     point('short');
     await lab.waitUntilHealthy('host1');

@@ -1,4 +1,4 @@
-/** @needs root nats etcd */
+/** @needs root nats */
 import { eventually } from '../../tools/eventually';
 import { ServersLab, START_MS } from '../servers-lab';
 
@@ -11,8 +11,7 @@ describe('one server', () => {
 
   beforeAll(async () => {
     lab = await ServersLab.create(2);
-    await sh('echo "components: {store: {STORE_QUOTA_BYTES: 5000000}}" >~/cluster.yaml');
-    await sh('nestor server init --address 10.0.0.11 --runtime fake --config ~/cluster.yaml');
+    await sh('nestor server init --address 10.0.0.11 --runtime fake');
   });
   afterAll(() => lab?.destroy());
 
@@ -36,19 +35,6 @@ describe('one server', () => {
     await killed.stop('SIGKILL');
     await sh('nestor server config undo');
     await lab.waitUntilHealthy('host1');
-  });
-
-  it('warns before the quota of the store, and names the way out of its alarm', async () => {
-    await sh('head -c 400000 /dev/zero | tr "\\0" x >~/data');
-    let count = 0;
-    const add = (): Promise<string> => sh(`kubectl create configmap fill-${count++} --from-file ~/data`);
-    while (!(await status()).includes('config set components.store.STORE_QUOTA_BYTES=10000000')) await add();
-    await eventually(() => expect(add()).rejects.toThrow('space exceeded'));
-    const [disarm] = /etcdctl .* alarm disarm/.exec(await status())!;
-    await sh('sed -i s/5000000/50000000/ /var/lib/nestor/cluster.yaml; systemctl restart nestor-server');
-    await eventually(() => sh(disarm), START_MS);
-    await lab.waitUntilHealthy('host1');
-    await add();
   });
 
   it('upgrades a worker that runs in the foreground', async () => {

@@ -23,11 +23,9 @@ describe('three servers', () => {
   });
   afterAll(() => lab?.destroy());
 
-  it('report a setting that differs, until the command in the status has run', async () => {
+  it('report a setting that differs, and change it without a restart', async () => {
     await lab.sh('host2', 'echo "backupRetention: 3" >>/var/lib/nestor/cluster.yaml');
-    await expect(sh('nestor status')).rejects.toThrow(
-      'differs between (host1, host3) and (host2). Next: run nestor server config set backupRetention=<value>',
-    );
+    await lab.waitForProblem('host1', { id: 'settings-differ', params: { groups: '(host1, host3), (host2)' } });
     expect(await sh('nestor server config set backupRetention=5')).not.toContain('Restarting');
     await lab.waitUntilHealthy('host1');
   });
@@ -49,7 +47,7 @@ describe('three servers', () => {
     const killed = lab.start('host1', command);
     await killed.printed(/is healthy/);
     await killed.stop('SIGKILL');
-    await expect(sh('nestor status')).rejects.toThrow('a change of settings has not finished');
+    await lab.waitForProblem('host1', { id: 'settings-change-unfinished' });
     await sh(command);
     for (const text of files()) expect(text).toContain('EVENT_TTL: 2h');
     await lab.waitUntilHealthy('host1');
@@ -64,12 +62,12 @@ describe('three servers', () => {
     );
     const lost = [sender, servers.find((host) => host !== sender)!];
     for (const host of lost) await lab.crash(host);
-    await receivers.expectOnce(/^PROBLEM: the store has lost its majority.*nestor server recover/);
+    await receivers.expectOnce(/^PROBLEM: component\/store: The store has lost its majority.*nestor server recover/);
     for (const host of lost) {
       await lab.boot(host);
       lab.startServer(host);
     }
-    await receivers.expectOnce(/^RESOLVED: the store has lost its majority/);
+    await receivers.expectOnce(/^RESOLVED: component\/store: The store has lost its majority/);
     expect(receivers.lines(/pod\/web/)).toHaveLength(1);
   });
 });

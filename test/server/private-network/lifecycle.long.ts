@@ -142,7 +142,7 @@ describe('two servers and a worker with WireGuard', () => {
   it('names a blocked port', async () => {
     await blockWireGuard();
     await killDaemon('host1');
-    await expectProblem('WireGuard on host1: no handshake with host2');
+    await expectProblem('no handshake with host2');
     await lab.sh('host2', 'nft delete table inet blocked');
   });
 

@@ -60,7 +60,8 @@ describe('a server whose public address is a /32', () => {
     await expect(lab.sh('host1', 'nestor token create --behind-nat')).rejects.toThrow('overlay=wireguard');
     await expect(lab.sh('host1', 'nestor server config set publicAddresses=203.0.113.11')).rejects.toThrow('<private');
     const worker = await joinWorker(lab, 'host4', '');
-    await expect(lab.sh('host1', 'nestor status')).rejects.toThrow(/host4 does not respond at 192[^]*--behind-nat/);
+    const { nextStep } = await lab.waitForProblem('host1', { id: 'worker-unreachable', subject: 'host4' });
+    expect(nextStep).toContain('--behind-nat');
     await worker.stop();
   });
 

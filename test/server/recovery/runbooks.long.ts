@@ -33,8 +33,8 @@ async function formCluster(hosts: readonly string[], flags: string): Promise<voi
   await Promise.all(hosts.slice(1).map((host) => lab.sh(host, `nestor server join ${token}`)));
 }
 
-const expectProblem = (host: string, problem: RegExp): Promise<void> =>
-  eventually(() => expect(lab.sh(host, 'nestor status')).rejects.toThrow(problem), START_MS / 2);
+const expectStatusText = (host: string, text: RegExp): Promise<void> =>
+  eventually(() => expect(lab.sh(host, 'nestor status')).rejects.toThrow(text), START_MS / 2);
 
 jest.setTimeout(3 * START_MS);
 
@@ -81,7 +81,7 @@ describe('the runbooks, with PostgreSQL under writes', () => {
     await lab.crash('host3');
     await eventually(() => lab.sh('host2', 'kubectl annotate --overwrite configmap c1 last=write'));
     await lab.crash('host2');
-    await expectProblem('host1', /nestor server recover/);
+    await lab.waitForProblem('host1', { id: 'store-majority-lost', params: { survivor: 'host1' } });
     await expect(lab.sh('host1', 'nestor server repair')).rejects.toThrow('nestor server recover');
     await follow('Most servers are lost', 'server.json', 'store/wal');
     await lab.sh('host1', `kubectl get ${creating.stdout.replaceAll('\n', ' ')}`);
@@ -91,7 +91,7 @@ describe('the runbooks, with PostgreSQL under writes', () => {
       await lab.boot(host);
       await lab.sh(host, 'systemctl start nestor-server');
     }
-    await expectProblem('host2', /host2: this server has stood down[^]*host3: this server has stood down/);
+    for (const subject of servers.slice(1)) await lab.waitForProblem('host2', { id: 'server-stood-down', subject });
     await expect(lab.sh('host2', 'nestor server recover --yes')).rejects.toThrow('run nestor server repair');
     await follow('A former server returns', 'replaced-.*/wal');
     await expectIntact();
@@ -101,14 +101,17 @@ describe('the runbooks, with PostgreSQL under writes', () => {
     await lab.sh('host2', 'systemctl stop nestor-server');
     await (damage === 'corrupt' ? lab.corruptStore('host2') : lab.sh('host2', 'rm -r /var/lib/nestor/store'));
     await lab.sh('host2', 'systemctl start nestor-server');
-    await expectProblem('host1', new RegExp(`host2: its store is damaged: .* is ${damage}.*nestor server repair`));
+    expect(await lab.waitForProblem('host1', { id: 'store-damaged', subject: 'host2' })).toMatchObject({
+      evidence: [{ text: expect.stringContaining(` is ${damage}`) }],
+      steps: [{ id: 'repair-server' }],
+    });
     await follow('A store is corrupt or missing', 'server.json');
     await expectIntact();
   });
 
   it('moves one server', async () => {
     await lab.setAddress('host3', '10.0.0.23');
-    await expectProblem('host3', /no longer has 10.0.0.13.*nestor server repair --address/);
+    await expectStatusText('host3', /no longer has 10.0.0.13.*nestor server repair --address/);
     await follow('A server has a new address', 'servers.json');
     await expectIntact();
   });
@@ -165,7 +168,7 @@ describe('a recovery', () => {
       lab.hosts.map((host) => lab.sh(host, `nestor server recover --yes; kubectl create configmap ${host}`)),
     );
     await lab.sh('host1', 'ip route flush type blackhole');
-    await expectProblem('host1', /host2 at 10.0.0.12 was recovered separately/);
+    await lab.waitForProblem('host1', { id: 'server-diverged', subject: 'host2' });
     await follow('Two servers were recovered', 'replaced-.*/snapshot');
     await lab.waitUntilHealthy('host1');
     expect(await lab.sh('host2', 'kubectl get configmap host1 host2 --ignore-not-found -o name')).toBe(
@@ -192,7 +195,10 @@ describe('a recovery', () => {
       'host1',
       'systemctl stop nestor-server; mv /var/lib/nestor/store /var/lib; systemctl start nestor-server',
     );
-    await expectProblem('host1', /store is missing or empty.*backup/);
+    expect(await lab.waitForProblem('host1', { id: 'store-damaged' })).toMatchObject({
+      evidence: [{ text: expect.stringContaining('store is missing or empty') }],
+      steps: [{ id: 'recover-from-backup' }],
+    });
     await lab.sh('host1', 'cp -a /var/lib/store /var/lib/nestor; nestor server repair');
   });
 });

@@ -1,4 +1,5 @@
 /** @needs root nats btrfs postgres */
+import { formatCommand, type Problem } from '#diagnosis';
 import { eventually } from '../../tools/eventually';
 import { START_MS } from '../servers-lab';
 import { type Sequence } from '../../standalone/simulation/steps';
@@ -20,7 +21,7 @@ const sequence: Sequence = {
   ],
 };
 
-const isAboutKeptSnapshot = (problem: string): boolean => problem.includes('has kept a snapshot aside');
+const isAboutKeptSnapshot = ({ id }: Problem): boolean => id === 'volume-writes-kept';
 
 jest.setTimeout(5 * START_MS);
 
@@ -28,16 +29,16 @@ describe('PostgreSQL after a promotion, a power cut, and the recovery of the old
   let cluster: RealCluster;
   let run: RealRun;
   let prediction: Outcome;
-  let problems: readonly string[];
+  let problems: readonly Problem[];
 
   const sh = async (command: string): Promise<string> => cluster.lab.sh(cluster.hosts[0]!, command);
   const recoveredRows = (): Row[] => cluster.database.acknowledged().filter(({ host }) => host === cluster.hosts[0]);
   const promotedRows = (): Row[] => cluster.database.acknowledged().filter(({ host }) => host !== cluster.hosts[0]);
 
   /** The third server may keep an earlier snapshot of the promoted one, and report it sooner. */
-  function namesPromotedSnapshot(problem: string): boolean {
+  function namesPromotedSnapshot({ params }: Problem): boolean {
     const records = Object.values(cluster.machines.records(promotedRows()[0]!.host));
-    return records.some(({ kept }) => kept.some((name) => problem.includes(name)));
+    return records.some(({ kept }) => kept.some((name) => String(params['snapshot']).includes(name)));
   }
 
   async function missingOf(rows: readonly Row[]): Promise<Row[]> {
@@ -68,7 +69,7 @@ describe('PostgreSQL after a promotion, a power cut, and the recovery of the old
     expect(await missingOf(recoveredRows())).toEqual([]);
     expect(promotedRows()).not.toEqual([]);
     expect(await missingOf(promotedRows())).toEqual(promotedRows());
-    await expect(sh('nestor status')).rejects.toThrow('has kept a snapshot aside');
+    await cluster.lab.waitForProblem(cluster.hosts[0]!, { id: 'volume-writes-kept' });
   });
 
   it('names the kept snapshot when its server is to leave', async () => {
@@ -78,7 +79,7 @@ describe('PostgreSQL after a promotion, a power cut, and the recovery of the old
 
   it('rolls back to the kept snapshot, and from there to a named one', () =>
     run.explaining(async () => {
-      const [toKept = ''] = /nestor volume rollback \S+ \S+/.exec(problems[0]!) ?? [];
+      const toKept = formatCommand(problems[0]!.steps.find(({ id }) => id === 'roll-back-volume')!.command);
       const [recovered, promoted] = [recoveredRows(), promotedRows()];
       await sh(`nestor volume snapshot ${CLAIM} --as recovered`);
       const takenAt = Date.now();

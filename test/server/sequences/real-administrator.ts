@@ -1,4 +1,5 @@
 import { basename, join } from 'node:path';
+import { formatCommand, type Problem, type ProblemId, type Step, type StepId } from '#diagnosis';
 import { type BackupSummary } from '#servers-api';
 import { snapshotCopies } from '#volumes/replicated';
 import { ServersLab } from '../servers-lab';
@@ -9,6 +10,21 @@ import { localCommands, refusable, type Verdict } from './prediction';
 import { type RealCluster } from './real-cluster';
 
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
+
+/** The steps whose commands need nothing before or after them. */
+const plainSteps: readonly StepId[] = [
+  'recover-cluster',
+  'recover-from-backup',
+  'remove-server',
+  'delete-node',
+  'promote-standby',
+  'roll-back-volume',
+  'accept-loss',
+  'delete-snapshot',
+  'adopt-volume',
+  'adopt-volume-as',
+  'discard-volume',
+];
 
 type Remedy = () => Promise<unknown>;
 
@@ -51,46 +67,50 @@ export class RealAdministrator {
     return { verdict: 'refused' };
   }
 
-  /** The alternatives that a line of the status on this host offers, in the order of its text. */
-  read(host: string, problem: string): Remedy[] {
+  /** The alternatives that a problem in the status on this host offers: those of its text, and then its steps. */
+  read(host: string, problem: Problem): Remedy[] {
+    const ofSteps = problem.steps.flatMap((step) => this.findRemedy(host, problem, step) ?? []);
+    return [...this.listManualRemedies(host, problem), ...ofSteps];
+  }
+
+  /** What the text of a problem advises before its commands: to bring machines back, or to free space. */
+  private listManualRemedies(host: string, { id, object, params, evidence }: Problem): Remedy[] {
     const { cluster } = this;
-    const [subject = host] = /host\d(?= at \S+ was recovered separately)/.exec(problem) ?? /host\d/.exec(problem) ?? [];
-    const phrases: [RegExp, (words: string) => Promise<unknown>][] = [
-      [/start the servers that are down/g, () => this.bringBack(cluster.hosts)],
-      [/systemctl start nestor-server there|start its machine/g, () => this.bringBack([subject])],
-      [/(?<=bring )host\d(?= back)|(?<=--node-name )host\d/g, (name) => this.addServer(host, name)],
-      [/join another server/g, () => this.addServer(host)],
-      [/enlarges pools/g, () => cluster.machines.inject('free', [subject])],
-      [/nestor server recover --from-backup/g, (line) => this.type(host, `${line} <backup>`)],
-      [/(?<=nestor server recover on )host\d/g, (name) => this.type(name, 'nestor server recover')],
-      [/nestor server recover(?! --from-backup| on host\d)/g, (line) => this.type(host, line)],
-      [/nestor server repair( --from \S+)?(?= there| on it| rejoins)/g, (line) => this.repair(subject, line, host)],
-      [/nestor server remove [\w.]+|kubectl delete node host\d/g, (line) => this.type(host, line)],
-      [/nestor server backup restore <backup> --claim \S+ --overwrite/g, (line) => this.typeWithoutPod(host, line)],
-      [
-        /nestor server backup restore <backup> --node \S+ --to-node <machine> --overwrite/g,
-        (line) => this.typeWithoutPod(host, line),
-      ],
-      [/nestor volume migrate [\w/-]+/g, (line) => this.typeWithoutPod(host, line)],
-      [/nestor server backup$/g, () => this.takeBackup(host)],
-      [/nestor volume (promote|accept-loss|discard|adopt) [\w/-]+( --as [\w/-]+)?/g, (line) => this.type(host, line)],
-      [/nestor volume (rollback|delete-snapshot) \S+ [\w.-]+/g, (line) => this.type(host, line)],
-    ];
-    return phrases
-      .flatMap(([pattern, act]) => [...problem.matchAll(pattern)].map((match) => ({ match, act })))
-      .sort((a, b) => a.match.index - b.match.index)
-      .map(
-        ({ match, act }) =>
-          () =>
-            act(match[0]),
-      );
+    if (id === 'store-majority-lost' || id === 'store-no-leader') return [() => this.bringBack(cluster.hosts)];
+    if (id === 'server-unreachable') return [() => this.bringBack([object.name])];
+    if (id === 'pool-failing') return [() => cluster.machines.inject('free', [object.name])];
+    if (id === 'volume-needs-more-servers') return [() => this.addServer(host)];
+    const absentMachines: Partial<Record<ProblemId, string | number>> = {
+      'machine-awaited': params['machine'],
+      'volumes-stranded': params['machine'],
+      'volume-primary-lost': params['primary'],
+      'volume-primary-lost-copy-current': params['primary'],
+      'volume-only-snapshot-left': params['primary'],
+      'volume-no-copy-available': params['machines'],
+      'volume-writes-lost': params['machine'],
+      'claim-superseded': evidence[1]?.text,
+    };
+    const names = String(absentMachines[id]).match(/host\d/g) ?? [];
+    return names.map((name) => () => this.addServer(host, name));
+  }
+
+  /** Undefined for a step that only inspects, or that a manual remedy covers. */
+  private findRemedy(host: string, { params }: Problem, { id, command, machine = host }: Step): Remedy | undefined {
+    // `takeBackup` has moved the backup off the server, so the path in the step does not exist.
+    const backup = params['backup'] ?? params['storeBackup'];
+    const line = formatCommand(command.map((word) => (word === backup ? '<backup>' : word)));
+    if (id === 'repair-server' || id === 'repair-server-from') return () => this.repair(machine, line, host);
+    if (id === 'restore-claim' || id === 'restore-node-volumes') return () => this.typeWithoutPod(host, line);
+    if (id === 'take-backup') return () => this.takeBackup(host);
+    if (id === 'enlarge-pools') return () => this.cluster.machines.inject('free', this.cluster.hosts);
+    return plainSteps.includes(id) ? () => this.type(machine, line) : undefined;
   }
 
   /** Runs one command of Nestor or kubectl, and answers its question with yes. */
   async type(host: string, typed: string): Promise<Result> {
     const { cluster } = this;
     const { ledger } = cluster;
-    const line = typed.replace('<backup>', this.backup?.file ?? 'no-backup').replace('<machine>', host);
+    const line = typed.replace('<backup>', this.backup?.file ?? 'no-backup');
     const [startedAt, servedAt] = [Date.now(), cluster.servedAt.get(host) ?? 0];
     const named = await this.findNamedRows(host, line);
     if (/server (repair|join)/.test(line)) this.rejoinedAt.set(host, startedAt);

@@ -1,3 +1,4 @@
+import { type Problem } from '#diagnosis';
 import { eventually } from '../../tools/eventually';
 import { BrokenPromise } from '../../standalone/simulation/writes';
 import { type Row } from './database';
@@ -50,9 +51,9 @@ export async function checkDisks(cluster: RealCluster, missing: readonly Row[]):
 }
 
 /** Promise 4. Resolves with the problems that the status on the host prints. */
-export function checkStatus(cluster: RealCluster, host: string, missing: readonly Row[]): Promise<readonly string[]> {
+export function checkStatus(cluster: RealCluster, host: string, missing: readonly Row[]): Promise<readonly Problem[]> {
   return eventually(async () => {
-    const { problems, servers } = await cluster.lab.status(host);
+    const { causes: problems = [], servers } = await cluster.lab.status(host);
     const flaw =
       problems.length === 0
         ? await findFlaw(

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { formatProblemLine, type Problem, summarizeAdvice } from '#diagnosis';
 import { eventually } from '../../tools/eventually';
 import { START_MS } from '../servers-lab';
 import { type Command, isCommand, type Sequence, type Step } from '../../standalone/simulation/steps';
@@ -73,13 +74,13 @@ export class RealRun {
    * @param isIgnored problems whose advice is not followed
    */
   async followStatus(
-    isDone = (problems: readonly string[]) => problems.length === 0,
-    isIgnored = (_: string) => false,
-  ): Promise<readonly string[]> {
+    isDone = (problems: readonly Problem[]) => problems.length === 0,
+    isIgnored = (_: Problem) => false,
+  ): Promise<readonly Problem[]> {
     const { cluster, administrator } = this;
     const tried = new Map<string, { count: number; nextAt: number }>();
     const deadline = Date.now() + FINISH_MS;
-    let problems: readonly string[] = [];
+    let problems: readonly Problem[] = [];
     for (let attempt = 0; Date.now() < deadline; attempt++) {
       const isServing = await this.check();
       const { serving, online, usable } = cluster;
@@ -93,7 +94,7 @@ export class RealRun {
         .map((problem) => ({
           problem,
           remedies: administrator.read(host, problem),
-          key: problem.replace(/^.*?(host\d|$).*Next:/, '$1'),
+          key: `${problem.object.name}: ${summarizeAdvice(problem)}`,
         }))
         .filter(({ remedies }) => remedies.length > 0);
       // Only a problem that lasts gets a remedy, since servers that start have many.
@@ -108,11 +109,12 @@ export class RealRun {
       const { count } = tried.get(offer.key)!;
       // The first alternative loses least, so it gets two attempts.
       const remedy = Math.max(0, count - 1) % offer.remedies.length;
-      this.log(`${host} advises: ${offer.problem}; alternative ${remedy}`);
+      this.log(`${host} advises: ${formatProblemLine(offer.problem)}; alternative ${remedy}`);
       await offer.remedies[remedy]!();
       tried.set(offer.key, { count: count + 1, nextAt: Date.now() + (count === 0 ? REMEDY_MS / 3 : REMEDY_MS) });
     }
-    throw new BrokenPromise(4, `following the status does not make it green: ${problems.join('; ') || 'no pod runs'}`);
+    const lines = problems.map((problem) => formatProblemLine(problem));
+    throw new BrokenPromise(4, `following the status does not make it green: ${lines.join('; ') || 'no pod runs'}`);
   }
 
   /** Follows the status until it is green. */
@@ -208,8 +210,8 @@ export class RealRun {
     await eventually(() => expect(lastRow()?.time ?? 0).toBeGreaterThan(after), PATIENCE_MS);
   }
 
-  private async readStatus(host: string, isServing: boolean): Promise<readonly string[]> {
-    if (!isServing) return (await this.cluster.lab.status(host)).problems;
+  private async readStatus(host: string, isServing: boolean): Promise<readonly Problem[]> {
+    if (!isServing) return (await this.cluster.lab.status(host)).causes ?? [];
     await checkDisks(this.cluster, this.missing);
     return checkStatus(this.cluster, host, this.missing);
   }
@@ -238,13 +240,14 @@ export class RealRun {
     const { online, usable, lab } = this.cluster;
     const host = pick(online, target, choice) ?? pick(usable, target, choice);
     if (host === undefined) return;
-    const offers = (await lab.status(host)).problems
+    const { causes = [] } = await lab.status(host);
+    const offers = causes
       .map((problem) => ({ problem, remedies: this.administrator.read(host, problem) }))
       .filter(({ remedies }) => remedies.length > 0);
     const offer = offers[choice % offers.length];
     if (offer === undefined) return;
     const remedy = (choice >> 1) % offer.remedies.length;
-    this.log(`${host} advises: ${offer.problem}; alternative ${remedy}`);
+    this.log(`${host} advises: ${formatProblemLine(offer.problem)}; alternative ${remedy}`);
     this.startCommand(host, offer.remedies[remedy]!);
   }
 

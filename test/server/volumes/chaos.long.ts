@@ -73,7 +73,7 @@ describe('PostgreSQL on two replicated claims, under faults', () => {
       await repair();
       await lab.until(() => lab.sh(`kubectl uncordon ${primary}`));
       // What a failover has left behind is a problem until a person gives it up.
-      const deleteKept = "{ nestor status 2>&1 || true; } | grep -o 'nestor volume delete-snapshot [^,]*' | sh";
+      const deleteKept = "{ nestor status 2>&1 || true; } | grep -o 'nestor volume delete-snapshot .*' | sh";
       await lab.until(() => lab.sh(`${deleteKept}; nestor status`), START_MS);
       await Promise.all([writer.stop(), load.stop()]);
 

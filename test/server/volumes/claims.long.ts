@@ -97,7 +97,7 @@ describe('data without its claim', () => {
     const incomplete = await lab.sh('nestor server backup 2>&1 && echo complete || true');
     expect(incomplete).toContain('it has superseded data of default/data-postgres-0');
     expect(incomplete).toContain(`lacks the volume ${unwanted}, which has data of default/unwanted`);
-    const [file] = /(?<=Verified )\S+\.tar/.exec(incomplete)!;
+    const [file] = /(?<=Incomplete backup )\S+\.tar/.exec(incomplete)!;
     const restore = `nestor server backup restore ${file} --claim default/data-postgres-0 --as copy --dry-run 2>&1 || true`;
     expect(await lab.sh(restore)).toContain('the backup has superseded data of it');
     await lab.sh(`nestor volume discard ${unwanted} --yes`);
@@ -108,7 +108,7 @@ describe('data without its claim', () => {
     expect(await noteOf('anew')).toBe('new');
     await lab.startPod('later');
     expect(await noteOf('later')).toBe('later');
-    expect(await status()).toContain('the last backup is incomplete');
+    await lab.servers.waitForProblem('host1', { id: 'backup-incomplete' });
     await lab.sh('nestor server backup');
     await lab.servers.waitUntilHealthy('host1');
   });

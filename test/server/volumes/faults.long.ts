@@ -88,7 +88,7 @@ describe('replicated volumes with damaged and full disks', () => {
     await lab.servers.boot(primary);
     await lab.servers.sh(primary, `rm -r ${pool}`);
     lab.servers.startServer(primary);
-    await expectProblem(/data of the volume is missing.*nestor volume promote default\/lost/);
+    await expectProblem(/data of the volume is missing[^]*nestor volume promote default\/lost/);
     await lab.sh('nestor volume promote lost --yes; kubectl wait pod/lost --for delete');
     await lab.startPod('lost');
     expect(await lab.inPod('lost', 'cat /data/note')).toBe('first');
@@ -99,7 +99,7 @@ describe('replicated volumes with damaged and full disks', () => {
     lab.avoid(primary);
     await lab.sh('nestor server backup; mv /var/lib/nestor-backups/*.tar /var/lib/saved.tar');
     await lab.servers.crash(primary);
-    await expectProblem(/default.saved: its machine/);
+    await expectProblem(new RegExp(`saved in default: The volume is unavailable on ${primary}`));
     expect(await lab.sh(`nestor server remove ${primary} --dry-run`)).toContain('the copy of default/saved');
     const printed = await lab.sh('nestor server backup restore /var/lib/saved.tar --claim default/saved --overwrite');
     expect(printed).toContain(`deletes the pod saved on ${primary}`);

@@ -48,8 +48,8 @@ export function describeSpreading(getLab: () => VolumeLab): void {
       ${kubectl} exec db-1 -- sh -c 'echo kept >/data/note'`);
 
     // `sh` rejects unless the exit code is 0.
-    expect(await lab.until(() => lab.sh('nestor status'))).toContain(
-      'deployment/web in crowded (host3), statefulset/db in crowded (host3).',
+    expect(await lab.until(() => lab.sh('nestor status'))).toMatch(
+      /deployment\/web in crowded \(host3\), statefulset\/db in crowded \(host3\)\.[^]*: nestor spread -A$/,
     );
     const note = await lab.sh('nestor why deployment/web -n crowded');
     expect(note).toContain('NOTE deployment/web in crowded: All 2 replicas run on host3');
