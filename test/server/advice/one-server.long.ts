@@ -171,7 +171,7 @@ describe('the advice of one server', () => {
     });
 
     it('deletes the Node of a lost worker from a laptop', async () => {
-      await sh('kubectl delete deployment web');
+      await sh('kubectl delete deployment web --cascade=foreground');
       await lab.crash('host2');
       await expectAdviceWorks(laptop, 'node-not-ready', 'delete-node', { subject: 'host2', limitMs });
       await root.expectNoProblems();
@@ -197,7 +197,7 @@ describe('the advice of one server', () => {
     await lab.corruptStore('host1');
     await sh('systemctl start nestor-server');
     await expectAdviceWorks(root, 'store-damaged', 'recover-from-backup', { limitMs });
-    await root.expectNoProblems();
+    expect(await root.readProblems()).toEqual([]);
     await sh('kubectl get configmap saved');
   });
 
