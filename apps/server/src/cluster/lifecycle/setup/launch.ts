@@ -5,7 +5,16 @@ import { resources } from '#api';
 import { asAdministrator, createDataDirectory, holderOf, readServerIdentity, type ServerDirectory } from '#cluster';
 import { formatProblemLine } from '#diagnosis';
 import { writeFileAtomically } from '#host';
-import { ApiError, delay, errorMessage, findCondition, scaleTimeout, systemClock, UserError } from '#machinery';
+import {
+  ApiError,
+  delay,
+  errorMessage,
+  findCondition,
+  pollUntil,
+  scaleTimeout,
+  systemClock,
+  UserError,
+} from '#machinery';
 import { operations, type ServerStatus } from '#servers-api/operations';
 import { type Dialog } from '#terminal';
 import { findAddressProblem } from '../../../machine/own-address';
@@ -39,6 +48,7 @@ interface MachineFlags {
 
 /** For each step of the start, so that a slow machine gets there too. */
 const READY_MS = scaleTimeout(180_000);
+const OWN_APIS_MS = scaleTimeout(10_000);
 /** A process that has exited this often will not start by itself. */
 const MAX_RESTARTS = 3;
 const LOG_LINES = 5;
@@ -176,8 +186,10 @@ export async function waitUntilReady(
       status === undefined
         ? 'it does not respond'
         : (waiting?.problem ?? membershipProblem ?? (await nodeProblem(directory, name)));
-    if (problem === undefined)
-      return status?.sections['firewall']?.problems.forEach((text) => dialog.warn(`Warning: ${text}`));
+    if (problem === undefined) {
+      for (const text of status?.sections['firewall']?.problems ?? []) dialog.warn(`Warning: ${text}`);
+      return waitForOwnApis(directory, signal);
+    }
     if (!reported.has(subject)) {
       reported.add(subject);
       deadline = systemClock.monotonic() + READY_MS;
@@ -221,6 +233,29 @@ async function nodeProblem({ root }: ServerDirectory, name: string): Promise<str
     if (error instanceof ApiError || error instanceof UserError) return error.message;
     throw error;
   }
+}
+
+/**
+ * A recovered or restored store has the endpoints of Nestor's aggregated APIs before their process listens, so the gateway marks those
+ * APIs as unavailable until its next check. This waits for that check. An API that stays unavailable is left to `nestor status`.
+ */
+async function waitForOwnApis(directory: ServerDirectory, signal: AbortSignal): Promise<void> {
+  const recovery = readServerIdentity(directory).recoveries?.at(-1);
+  // The endpoints of servers that a recovery has dropped stay for longer than a command should wait.
+  if (recovery === undefined || recovery.dropped.length > 0) return;
+  const areAvailable = async (): Promise<boolean> => {
+    try {
+      const { items } = await asAdministrator({ dataDir: directory.root }, (client) =>
+        client.list(resources.apiServices),
+      );
+      const own = items.filter(({ spec }) => spec?.service?.namespace === 'kube-system');
+      return own.every(({ status }) => findCondition(status, 'Available')?.status !== 'False');
+    } catch (error) {
+      if (error instanceof ApiError || error instanceof UserError) return false;
+      throw error;
+    }
+  };
+  await pollUntil(systemClock, { timeoutMs: OWN_APIS_MS, intervalMs: 250, signal }, areAvailable);
 }
 
 async function logTail({ logs }: ServerDirectory, name: string): Promise<string> {
