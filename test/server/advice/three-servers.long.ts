@@ -113,7 +113,9 @@ describe('the advice of three servers', () => {
     it('lets a former server rejoin, as that server advises', async () => {
       await switchOn('host3');
       const user = new ServerUser(lab, 'host3');
-      await expectAdviceWorks(user, 'server-stood-down', 'repair-server', { subject: 'host3', limitMs });
+      const before = async (): Promise<void> =>
+        expect(await user.readProblems()).toMatchObject([{ id: 'server-stood-down' }]);
+      await expectAdviceWorks(user, 'server-stood-down', 'repair-server', { subject: 'host3', limitMs, before });
       await root.expectNoProblems();
     });
 

@@ -39,7 +39,8 @@ export class ServerFencing implements OnApplicationBootstrap {
       const order = compareRecoveries(recoveries, self.recoveries);
       if (needsRepair && !this.isCurrent(name)) {
         lines.push(`The former server ${name} has stood down; to rejoin, run nestor server repair on it`);
-      } else if (order === 'diverged') {
+      } else if (order === 'diverged' && !this.isCurrent(name)) {
+        // The last response of a server that has rejoined may still be from before its repair.
         problems.push(
           createProblem('server-diverged', machineRef(name), { machine: name, sourceAddress: self.address }),
         );

@@ -22,12 +22,18 @@ export function findProblems(observations: Observations, directory: ServerDirect
   return { found: parts.flatMap(({ found }) => found), unchecked: parts.flatMap(({ unchecked }) => unchecked) };
 }
 
+/** A server that is no longer in the cluster runs no gateway, so the gateway's log would not help. */
+function hasStoppedOwnGateway({ reports, seen }: ClusterFacts): boolean {
+  const { causes = [] } = reports.find(({ name }) => name === seen.self)?.sections['membership'] ?? {};
+  return causes.some(({ id }) => id === 'server-stood-down' || id === 'server-removed');
+}
+
 function findObjectProblems(facts: ClusterFacts): Findings {
   const { api } = facts.seen;
   if ('error' in api) {
     const details = { evidence: quote('error', api.error) };
     const problem = createProblem('api-unavailable', componentRef('gateway'), facts.describeLog('gateway'), details);
-    const found: Finding[] = facts.hasLeader ? [{ key: 'apis/core', problem }] : [];
+    const found: Finding[] = facts.hasLeader && !hasStoppedOwnGateway(facts) ? [{ key: 'apis/core', problem }] : [];
     return { found, unchecked: ['nodes/', 'apis/', 'volumes/', 'certificates/'] };
   }
   const ofApis = api.unavailableApis.map(({ name, message }): Finding => {
