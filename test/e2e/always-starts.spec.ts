@@ -35,7 +35,9 @@ describe('a cluster whose writes are refused by what users have stored', () => {
 
     await cluster.up();
     expect(await status()).toMatch(/^Cluster +degraded$/m);
-    expect(await status()).toMatch(/^Waiting +system:node:.*POST \/api\/v1\/nodes: .*webhook "all.example.test"/m);
+    expect(await status()).toMatch(
+      /The API refuses a write .*\n +error: +system:node:.*POST \/api\/v1\/nodes: .*webhook "all.example.test"/,
+    );
 
     await cluster.kubectl('delete', 'validatingwebhookconfiguration/all', 'quota/none');
     await eventually(async () => expect(await status()).toMatch(/^Cluster +ready/m));

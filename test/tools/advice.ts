@@ -45,6 +45,11 @@ export async function expectAdviceWorks(
   await eventually(async () => expect((await user.readProblems()).filter(isSame)).toEqual([]), limitMs);
 }
 
+/** Parses what `nestor why` or `nestor status` prints with `-o json`. */
+export function parseProblems(json: string, field: 'causes' | 'notes' | 'risks' = 'causes'): Problem[] {
+  return (JSON.parse(json) as Record<typeof field, Problem[]>)[field];
+}
+
 /** The command of a step, as the text output of `nestor why` or `nestor status` has it for its reader. */
 export function findPrintedCommand(output: string, { purpose, command }: Step): string {
   const lines = output.split('\n').filter((line) => line.trimStart().startsWith('step:') && line.includes(purpose));

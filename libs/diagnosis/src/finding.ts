@@ -50,7 +50,7 @@ export interface Finding extends RuleResult {
 }
 
 export function problem<Id extends ProblemId>(id: Id, params: Params<Id>, details: Details = {}): RuleResult {
-  return { id, params: params as Problem['params'], ...details };
+  return { id, params, ...details };
 }
 
 export function finding<Id extends ProblemId>(
@@ -59,7 +59,7 @@ export function finding<Id extends ProblemId>(
   params: Params<Id>,
   details: Details = {},
 ): Finding {
-  return { id, object, params: params as Problem['params'], ...details };
+  return { id, object, params, ...details };
 }
 
 export { quote };

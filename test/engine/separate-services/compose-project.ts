@@ -113,11 +113,13 @@ export class ComposeProject {
   /** Resolves with the standard output, also if the command has found problems. */
   async nestor(...args: string[]): Promise<string> {
     const argv = [join(root, 'bin/nestor'), ...args, '--kubeconfig', this.kubeconfig];
-    const { stdout } = await run(process.execPath, argv, { maxBuffer: MAX_OUTPUT }).catch((error) => {
-      if (error.stdout === '') throw error;
-      return error;
-    });
-    return stdout;
+    try {
+      return (await run(process.execPath, argv, { maxBuffer: MAX_OUTPUT })).stdout;
+    } catch (error) {
+      const { stdout } = error as { stdout: string };
+      if (stdout === '') throw error;
+      return stdout;
+    }
   }
 
   /** Names of the services that keep running. Those with a profile start only on request. */

@@ -1,8 +1,7 @@
 /** @needs root docker debootstrap docker-compose alone */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { type Problem } from '#diagnosis';
-import { type AdvisedUser, expectAdviceWorks } from '../../tools/advice';
+import { type AdvisedUser, expectAdviceWorks, parseProblems } from '../../tools/advice';
 import { eventually } from '../../tools/eventually';
 import { hello, useHelloCluster } from './hello-cluster';
 
@@ -80,7 +79,7 @@ describe('docker-compose.yml', () => {
 
   it('names each service that is stopped or hangs, with the command that brings it back', async () => {
     const user: AdvisedUser = {
-      readProblems: async () => JSON.parse(await project.nestor('status', '--output', 'json')).causes,
+      readProblems: async () => parseProblems(await project.nestor('status', '--output', 'json')),
       take: ({ command }) => project.compose(...command.slice(2)),
     };
     await eventually(async () => expect(await user.readProblems()).toEqual([]), 60_000);
@@ -88,8 +87,8 @@ describe('docker-compose.yml', () => {
     await project.compose('stop', 'deployment-controller', 'store-2', 'nats-1', 'gateway-1');
     const subjects = ['deployment-controller', 'gateway-1', 'nats-1', 'nats-2', 'store-2'];
     await eventually(async () => {
-      const { causes } = JSON.parse(await project.nestor('why', '--no-inspect', '--output', 'json'));
-      expect(causes.map(({ object }: Problem) => object.name).sort()).toEqual(subjects);
+      const causes = parseProblems(await project.nestor('why', '--no-inspect', '--output', 'json'));
+      expect(causes.map(({ object }) => object.name).sort()).toEqual(subjects);
     }, 90_000);
     const limitMs = 90_000;
     await expectAdviceWorks(user, 'broker-down', 'restart-service', { subject: 'nats-2', limitMs });

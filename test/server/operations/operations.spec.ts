@@ -36,13 +36,13 @@ END`);
   it('reports a receiver that is down without its URL, and sends each problem once when it is up', async () => {
     await eventually(async () => {
       const output = await status();
-      expect(output).toMatch(/cannot send to the URL in alertUrlFile: .*ECONNREFUSED\. Next: /);
+      expect(output).toMatch(/cannot send to the URL in alertUrlFile\.\n +error: .*ECONNREFUSED.*\n +next: /);
       expect(output + lab.logs()).not.toContain(URL_SECRET);
     }, START_MS);
     await receivers.startWebhook();
     await Promise.all([
-      receivers.expectOnce(/^PROBLEM: the API v1.example.com .* Next: run nestor why apiservice\/v1.example.com$/),
-      receivers.expectOnce(/^PROBLEM: pod\/web in default: .* Next: run nestor why pod\/web -n default$/),
+      receivers.expectOnce(/^PROBLEM: apiservice\/v1.example.com: The aggregated API is unavailable.* Next: Repair /),
+      receivers.expectOnce(/^PROBLEM: pod\/web in default: .* Next: .* run nestor why pod\/web -n default\.$/),
     ]);
   });
 
@@ -77,7 +77,7 @@ END`);
     expect(await lab.sh('host2', printIgnored)).toContain('/memfd:launcher');
     expect(await sh('kubectl get nodes -l disk=ssd -o jsonpath={..taints[*].key}')).toContain('team');
     await eventually(async () =>
-      expect(await status()).toMatch(/^host2 .* worker +ready +0\.0\.1 [^]*run nestor upgrade/m),
+      expect(await status()).toMatch(/^host2 .* worker +ready +0\.0\.1 [^]*step: .*: nestor upgrade/m),
     );
 
     const output = await sh(`cp package.json ${copy}; nestor upgrade`);

@@ -84,7 +84,6 @@ export class RealAdministrator {
       'machine-awaited': params['machine'],
       'volumes-stranded': params['machine'],
       'volume-primary-lost': params['primary'],
-      'volume-primary-lost-copy-current': params['primary'],
       'volume-only-snapshot-left': params['primary'],
       'volume-no-copy-available': params['machines'],
       'volume-writes-lost': params['machine'],

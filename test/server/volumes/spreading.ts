@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type AdvisedUser, expectAdviceWorks, findPrintedCommand } from '../../tools/advice';
+import { type AdvisedUser, expectAdviceWorks, findPrintedCommand, parseProblems } from '../../tools/advice';
 import { documentedSteps } from '../documented-steps';
 import { type VolumeLab } from './volume-lab';
 
@@ -61,7 +61,7 @@ export function describeSpreading(getLab: () => VolumeLab): void {
 
     await lab.sh(`${kubectl} patch pdb web -p '{"spec":{"minAvailable":1}}'`);
     const user: AdvisedUser = {
-      readProblems: async () => JSON.parse(await lab.sh('nestor why deployment/web -n crowded -o json')).notes,
+      readProblems: async () => parseProblems(await lab.sh('nestor why deployment/web -n crowded -o json'), 'notes'),
       take: (step) => lab.sh(findPrintedCommand(note, step)),
     };
     await expectAdviceWorks(user, 'replicas-share-machine', 'spread-replicas');

@@ -1,7 +1,7 @@
 /** @needs root nats btrfs chromium postgres */
 import { type Browser } from 'playwright-core';
 import { violations } from '../../e2e/dashboard/accessibility';
-import { type AdvisedUser, expectAdviceWorks, findPrintedCommand } from '../../tools/advice';
+import { type AdvisedUser, expectAdviceWorks, findPrintedCommand, parseProblems } from '../../tools/advice';
 import { launchBrowser } from '../../tools/browser';
 import { Tunnels } from '../failover/tunnels';
 import { START_MS } from '../servers-lab';
@@ -130,7 +130,7 @@ describe('replicated volumes on three servers', () => {
     await lab.until(() => lab.sh(`kubectl wait node/${primary} --for condition=Ready`));
     let copy = '';
     const user: AdvisedUser = {
-      readProblems: async () => JSON.parse(await lab.sh('nestor why pvc/data-postgres-0 -o json || true')).causes,
+      readProblems: async () => parseProblems(await lab.sh('nestor why pvc/data-postgres-0 -o json || true')),
       async take(step, { params }) {
         copy = String(params['copyName']);
         await lab.sh(findPrintedCommand(await lab.sh('nestor volume list'), step));
