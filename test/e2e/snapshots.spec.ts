@@ -52,6 +52,9 @@ describe('snapshots of a user without root', () => {
     await inPod(cluster, 'echo saved > /data/state');
     const token = (await cluster.kubectl('create', 'token', 'default')).trim();
     expect((await cluster.nestor('snapshot', 'save', 'seeded')).stdout).toContain('saving paused 1 container');
+    await expect(cluster.nestor('snapshot', 'save', 'seeded')).rejects.toThrow('choose another name, or add --force');
+    const { stdout: plan } = await cluster.nestor('snapshot', 'save', 'seeded', '--force', '--dry-run');
+    expect(plan).toMatch(/What is deleted:\n {2}- the earlier .*seeded.*\nThis was a dry run/);
     expect(await inPod(cluster, 'echo later > /data/state; /busybox grep State /proc/1/status')).not.toContain(
       'stopped',
     );

@@ -229,7 +229,7 @@ describe('the commands of docs/operate/three-machines.md', () => {
     await lab.crash('host3');
     const { exitCode, problems } = await status('host1');
     expect(exitCode).toBe(1);
-    expect(problems).toContainEqual(expect.stringContaining('host3: 10.0.0.13:9345 does not respond'));
+    expect(problems).toContainEqual(expect.stringMatching(/^node\/host3: .*10.0.0.13:9345 does not respond/));
     await expect(lab.sh('host2', 'nestor server leave')).rejects.toThrow('would have no quorum without host2');
     expect(await run(remove!)).toContain('Removed host3. The cluster has 2 servers');
     await lab.boot('host3');

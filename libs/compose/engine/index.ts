@@ -22,6 +22,7 @@ export {
   type Reporter,
   type Session,
 } from './src/state/session';
+export { confirmUp } from './src/up/confirm-up';
 export { buildProject, pullProject } from './src/up/project-images';
 export { rollback, type RollbackOptions } from './src/up/rollback';
 export { up, type UpSummary } from './src/up/up';

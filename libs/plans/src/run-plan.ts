@@ -40,10 +40,14 @@ export class NotConfirmedError extends UserError {
 
 /** The facts now give another plan than the confirmed one. The new plan has been printed. */
 export class PlanChangedError extends UserError {
-  constructor(readonly plan: Plan) {
+  /** For a client that shows the new plan, and has it confirmed in turn. */
+  readonly changedPlan: { readonly text: string; readonly digest: string };
+
+  constructor(plan: Plan) {
     super(
       'the plan has changed since it was shown; to confirm the new one, run the command again. Nothing was changed',
     );
+    this.changedPlan = { text: formatPlan(plan), digest: digestPlan(plan) };
   }
 }
 

@@ -163,6 +163,8 @@ export interface UnclaimedData {
 export interface VolumeList {
   readonly items: readonly Volume[];
   readonly unclaimed: readonly UnclaimedData[];
+  /** How long the data of a deleted claim is retained. Version 0.3.0 does not send it. */
+  readonly retentionMs?: number;
 }
 
 /** The response to an action has one of these in each line. Without `done` or `error` at its end, the outcome is unknown. */

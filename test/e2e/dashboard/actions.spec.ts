@@ -117,6 +117,7 @@ describe('actions of the dashboard', () => {
     expect(await post(member, 'restart', { dryrun: true })).toContain('BadRequest');
     expect(await post(member, 'rollback', { release: 1, jobs: 'false' })).toContain('BadRequest');
     expect(await post(member, 'restart', { dryRun: true })).toContain('web restarts, and keeps serving');
+    const [, planDigest] = /"planDigest":"(.+?)"/.exec(await post(member, 'rollback', { release: 2, dryRun: true }))!;
     await member.getByRole('link', { name: 'shop.test' }).waitFor();
     for (const user of [member, stranger]) expect(await violations(user)).toEqual([]);
     await member.getByRole('row', { name: /#2 up.*Current.*Apply again/ }).waitFor();
@@ -128,6 +129,8 @@ describe('actions of the dashboard', () => {
     await dialog.getByRole('button', { name: 'Roll back' }).click();
     await dialog.getByText('Done', { exact: true }).waitFor();
     expect(await dialog.getByRole('log').textContent()).toMatch(/migrate has completed\nService web updated/);
+    // That plan was made before the rollback, and changed nothing.
+    expect(await post(member, 'rollback', { release: 2, planDigest })).toMatch(/"changedPlan":.*replaced with shop:2/);
     expect(await readImages()).toBe('shop:1 shop:1');
     await viewer.getByRole('row', { name: /#3 rollback 1.*serviceaccount:shop:edit/ }).waitFor();
 

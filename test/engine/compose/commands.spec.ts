@@ -109,6 +109,11 @@ describe('nestor compose on simulated nodes', () => {
         ({ metadata }) => metadata?.uid,
       );
     const [first = ''] = await claims();
+    expect(await run('up', '-V', '--dry-run', 'a')).toMatch(
+      /What is deleted:\n {2}- the volume a-.*cannot be brought back/,
+    );
+    expect(await run('up', '--dry-run')).toContain('What is kept:\n  - all volumes');
+    expect(await claims()).toEqual([first]);
     await run('up', '-V', 'a');
     expect(await claims()).toEqual([expect.not.stringMatching(first)]);
     await run('rm', '-fsv', 'a');

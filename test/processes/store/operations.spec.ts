@@ -352,6 +352,10 @@ describe('operation of a store with several members', () => {
       await expect(nestorStore('migrate', '--endpoints', endpoint, '--to', to)).rejects.toMatchObject({
         stderr: expect.stringContaining('the target has 701 keys already') as unknown,
       });
+      expect(await nestorStore('migrate', '--endpoints', endpoint, '--to', to, '--overwrite', '--dry-run')).toContain(
+        "What is deleted:\n  - of the target's 701 keys",
+      );
+      expect((await target.range(everything)).revision).toBe(theirs.revision);
     } finally {
       await source.close();
       await target.close();

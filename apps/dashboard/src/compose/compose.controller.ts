@@ -14,6 +14,7 @@ import {
   unauthorized,
   UserError,
 } from '#machinery';
+import { PlanChangedError } from '#plans';
 import type { Progress } from '#servers-api';
 import { ApiServers } from '../cluster/api-servers';
 import { JsonBody } from '../json-body';
@@ -58,7 +59,8 @@ export class ComposeController {
     const reporter = createReporter(send);
     const objects = new engine.ProjectObjects(client, clock, target.project, target.namespace);
     const source = { cwd: '/', env: {}, projectName: target.project, warn: reporter.warn };
-    const session = { cluster: { client, access }, objects, reporter, source };
+    const prompt = { offer: (planDigest: string) => send({ planDigest }) };
+    const session = { cluster: { client, access }, objects, reporter, source, prompt };
     void reply.type('application/x-ndjson').send(lines);
     keepAlive.start();
     try {
@@ -67,7 +69,7 @@ export class ComposeController {
       send({ done: true });
     } catch (err) {
       if (!(err instanceof UserError || err instanceof ApiError)) logger.error({ err, ...target }, 'internal error');
-      send({ error: errorMessage(err) });
+      send({ error: errorMessage(err), changedPlan: err instanceof PlanChangedError ? err.changedPlan : undefined });
     } finally {
       remove();
       lines.end();
@@ -89,13 +91,15 @@ function parseOptions({ namespace, project, action }: Target, body: unknown) {
   if ([namespace, project].some((name) => name === '' || isValidLabelValue(name).length > 0))
     throw badRequest('the name of the namespace or project is invalid');
   if (!isObject(body)) throw badRequest('the body must be an object');
-  const { dryRun = false, jobs = true, release, service = '' } = body;
-  const fields = action === 'rollback' ? ['dryRun', 'release', 'jobs'] : ['dryRun', 'service'];
+  const { dryRun = false, jobs = true, release, service = '', planDigest } = body;
+  const fields =
+    action === 'rollback' ? ['dryRun', 'planDigest', 'release', 'jobs'] : ['dryRun', 'planDigest', 'service'];
   if (Object.keys(body).some((key) => !fields.includes(key))) throw badRequest(`the fields are ${fields.join(', ')}`);
   if (typeof dryRun !== 'boolean' || typeof jobs !== 'boolean' || typeof service !== 'string')
     throw badRequest('dryRun and jobs must be booleans, and service must be a string');
+  if (planDigest !== undefined && typeof planDigest !== 'string') throw badRequest('planDigest must be a string');
   if (action === 'rollback' && !Number.isInteger(release)) throw badRequest('a rollback needs the number release');
-  return { dryRun, jobs, services: service ? [service] : [], release: release as number | undefined };
+  return { dryRun, planDigest, jobs, services: service ? [service] : [], release: release as number | undefined };
 }
 
 /** Neither action builds images or copies the output of containers. */

@@ -73,7 +73,7 @@ function addProjectOptions(command: Command): Command {
 }
 
 function addUpAndDown(onCluster: (name: string) => Command): void {
-  onCluster('up')
+  withPlanOptions(onCluster('up'), 'only print which services it starts, and which volumes it deletes')
     .description('create and update the services, remove those that are gone, and wait until all are healthy')
     .argument('[service...]', 'only these services, and those that they depend on')
     .option('-d, --detach', 'wait only until the services run')

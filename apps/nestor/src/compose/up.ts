@@ -2,6 +2,7 @@
 import { findUnreadableFiles, loadProject, type Project, type ProjectOptions } from '#compose';
 import * as engine from '#compose/engine';
 import { errorMessage } from '#machinery';
+import { type PlanFlags } from '#plans';
 import { onStopSignal } from '#process';
 import { reserveStandardOutput } from '#terminal';
 import { adviseOnInterruption, completeAdvice } from './advice';
@@ -14,20 +15,23 @@ import { formatReplicas } from './ps';
 const waitTimeout = 600;
 const forwardedSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM'] as const;
 
-export function up(named: readonly string[], options: ClusterOptions & engine.UpOptions): Promise<void> {
+export function up(named: readonly string[], options: ClusterOptions & engine.UpOptions & PlanFlags): Promise<void> {
   return withFiles(named, options, async (project, source) => {
     if (project.selected.length === 0)
       return source.warn(undefined, 'all services have profiles; select one with --profile');
     engine.checkFlags(project, named, options);
-    await withSession(options, source, project, async (session) => {
-      if (options.abortOnContainerExit === true)
-        return exitWith(await engine.upUntilExit(session, project, { ...options, named, onStopSignal }));
-      if (session.cluster.local === undefined)
-        adviseOnInterruption('Updated services keep running, and no release has them until up finishes.', options);
-      printSummary(await engine.up(session, project, { ...options, named }));
-      if (options.detach !== true)
-        console.log(completeAdvice('The services keep running. Follow them with: nestor compose logs -f', options));
-    });
+    const request = { ...options, named };
+    await withSession(options, source, project, (session) =>
+      engine.confirmUp(session, project, request, async () => {
+        if (options.abortOnContainerExit === true)
+          return exitWith(await engine.upUntilExit(session, project, { ...request, onStopSignal }));
+        if (session.cluster.local === undefined)
+          adviseOnInterruption('Updated services keep running, and no release has them until up finishes.', options);
+        printSummary(await engine.up(session, project, request));
+        if (options.detach !== true)
+          console.log(completeAdvice('The services keep running. Follow them with: nestor compose logs -f', options));
+      }),
+    );
   });
 }
 

@@ -5,8 +5,7 @@ import { lazyCommand } from '../options/lazy-command';
 const snapshotHelp = 'a name, or the path of a file: anything with a dot or a slash';
 
 export function addSnapshotCommands(snapshot: Command, parsePort: (text: string) => number): void {
-  snapshot
-    .command('save')
+  withPlanOptions(snapshot.command('save'))
     .description('save the objects, keys, settings and local volumes of a running or stopped cluster')
     .argument('<snapshot>', snapshotHelp)
     .addOption(dataDir())
@@ -19,7 +18,7 @@ export function addSnapshotCommands(snapshot: Command, parsePort: (text: string)
         .default('local'),
     )
     .option('--no-pause', 'let containers keep writing to volumes, whose data may then be inconsistent')
-    .option('--force', 'replace an existing snapshot', false)
+    .option('--force', 'replace an existing snapshot without a question, like --yes', false)
     .addHelpText('after', '\nExamples:\n  nestor snapshot save seeded\n  nestor snapshot save ./seeded.tar')
     .action(lazyCommand(async () => (await import('./snapshot.js')).saveSnapshot));
   withPlanOptions(snapshot.command('restore'))

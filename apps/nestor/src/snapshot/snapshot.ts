@@ -10,6 +10,7 @@ import {
   existingSnapshotFile,
   findNamedSnapshots,
   type Manifest,
+  snapshotFile,
   snapshotsDirectory,
 } from '#snapshot';
 import { alignColumns, type OutputOptions, printJson, terminalDialog } from '#terminal';
@@ -22,7 +23,29 @@ interface RestoreOptions {
   readonly port?: number;
 }
 
-export async function saveSnapshot(snapshot: string, options: Parameters<typeof saveCluster>[1]): Promise<void> {
+type SaveOptions = Parameters<typeof saveCluster>[1];
+
+export function saveSnapshot(snapshot: string, options: SaveOptions & PlanFlags): Promise<void> {
+  const file = snapshotFile(snapshot);
+  const flags = { ...options, yes: options.yes || options.force };
+  // A script that has not asked for it must not replace a snapshot, so `saveCluster` refuses then.
+  const mayReplace = flags.yes || terminalDialog.isInteractive === true;
+  return runPlan(terminalDialog, flags, {
+    collect: async () => (statSync(file, { throwIfNoEntry: false })?.isFile() ? identifyFile(file) : undefined),
+    plan: (earlier) => ({
+      kind: 'save-snapshot',
+      lines: [`This saves the cluster in ${dataDirectory(options.dataDir).root} to ${file}.`],
+      deletes: earlier ? [{ what: `the earlier ${file}, once the new one is verified` }] : [],
+      reliesOn: earlier,
+      question: earlier && !options.force ? 'Replace the snapshot?' : undefined,
+    }),
+    apply: (_, earlier) =>
+      saveAndReport(snapshot, { ...options, force: options.force || (earlier !== undefined && mayReplace) }),
+    isQuiet: true,
+  });
+}
+
+async function saveAndReport(snapshot: string, options: SaveOptions): Promise<void> {
   const { file, manifest, hasReplaced } = await saveCluster(snapshot, options);
   const contents = `the objects and keys, ${countOf(manifest.volumes, 'volume')} and ${countOf(manifest.images, 'image')}`;
   console.log(`Saved ${file} (${formatBytes(statSync(file).size)}) with ${contents}.`);

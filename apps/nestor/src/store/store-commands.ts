@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { dataDir, outputOption } from '../options/common-options';
+import { dataDir, outputOption, withPlanOptions } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 
 /** Adds the commands of `nestor store`. */
@@ -25,7 +25,7 @@ export function addStoreCommands(store: Command): void {
       .description('list and change the members; make one change at a time, and only while all members are healthy'),
   );
   addSnapshotCommands(store.command('snapshot').description('save, inspect and restore snapshots'));
-  withStoreOptions(store.command('migrate'))
+  withPlanOptions(withStoreOptions(store.command('migrate')))
     .description('copy all keys to an etcd cluster or another Nestor store')
     .requiredOption(
       '--to <urls>',

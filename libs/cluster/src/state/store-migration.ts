@@ -23,6 +23,18 @@ export async function copyStore(
   }
 }
 
+export async function countStoreKeys(address: StoreAddress): Promise<number> {
+  let store: KeyValueStore | undefined;
+  try {
+    store = await connect(address);
+    return (await store.range({ key: '\0', rangeEnd: '\0', countOnly: true })).count;
+  } catch (error) {
+    throw toUserError(error);
+  } finally {
+    await store?.close();
+  }
+}
+
 function connect({ endpoints, tls }: StoreAddress): Promise<KeyValueStore> {
   return connectStore({
     endpoints,

@@ -39,6 +39,7 @@ export class RemoteController {
     return {
       items: all.items.filter(({ claim }) => claim.startsWith(`${scope.namespace}/`)),
       unclaimed: all.unclaimed.filter((data) => isOwnData(data, scope)),
+      retentionMs: all.retentionMs,
     };
   }
 

@@ -102,7 +102,11 @@ export class ReportsService {
 
   private async readVolumes(): Promise<VolumeList> {
     const [facts, disks] = await Promise.all([this.withApi(readClaimFacts), this.disks.get()]);
-    return { items: describeVolumes(facts, disks, systemClock.now()), unclaimed: findUnclaimedData(facts) };
+    return {
+      items: describeVolumes(facts, disks, systemClock.now()),
+      unclaimed: findUnclaimedData(facts),
+      retentionMs: this.local.config.options.deletedVolumeRetention,
+    };
   }
 
   /** A machine that does not respond in time has no entry. */

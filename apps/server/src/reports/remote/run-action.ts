@@ -4,7 +4,7 @@ import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type AdministratorOptions, asAdministrator } from '#cluster';
 import { errorMessage, formatKey, formatTime, systemClock } from '#machinery';
-import { digestPlan, formatPlan, PlanChangedError } from '#plans';
+import { PlanChangedError } from '#plans';
 import { type Action, type Caller, type Progress } from '#servers-api';
 import { type Dialog } from '#terminal';
 import { backupProblems } from '../../backups/backup-catalog';
@@ -47,8 +47,7 @@ export async function runAction({ dataDir }: AdministratorOptions): Promise<void
 
 function describeFailure(error: unknown): Progress {
   const failure = { error: errorMessage(error), isPartial: error instanceof PartialRestoreError };
-  if (!(error instanceof PlanChangedError)) return failure;
-  return { ...failure, changedPlan: { text: formatPlan(error.plan), digest: digestPlan(error.plan) } };
+  return error instanceof PlanChangedError ? { ...failure, changedPlan: error.changedPlan } : failure;
 }
 
 async function perform(dialog: Dialog, cluster: AdministratorOptions, request: Request): Promise<Progress> {

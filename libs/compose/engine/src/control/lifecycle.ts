@@ -50,9 +50,8 @@ interface WaitOptions {
   readonly waitTimeout?: number;
 }
 
-interface RestartOptions extends StopOptions {
+interface RestartOptions extends StopOptions, PlanFlags {
   readonly deps: boolean;
-  readonly dryRun?: boolean;
 }
 
 export interface RemoveOptions extends PlanFlags {
@@ -84,7 +83,30 @@ export async function start(session: Session, named: Named, options: WaitOptions
   if (problem !== undefined) throw new UserError(`${problem}; nestor compose up creates it`);
 }
 
-export async function restart(session: Session, named: Named, options: RestartOptions): Promise<void> {
+export function restart(session: Session, named: Named, options: RestartOptions): Promise<void> {
+  return runPlan(planDialog(session), options, {
+    collect: () => collectRestart(session, named, options),
+    plan: ({ workloads, rolling }): Plan => {
+      const describe = (workload: LiveObject): string => {
+        const how = `restarts, and ${rolling.includes(workload) ? 'keeps serving' : 'is unavailable'} meanwhile`;
+        return `${serviceOf(workload)} ${workload.kind === 'Job' ? 'runs again' : how}`;
+      };
+      const lines = [
+        ...workloads.map(describe),
+        'Volumes keep their data. Other files that the containers have written are lost.',
+      ];
+      return { kind: 'compose-restart', lines };
+    },
+    apply: async (_, { all, rolling }) => {
+      if (rolling.length > 0) return restartInOrder(all, rolling, options);
+      await stopServices(all, options);
+      await startServices({ ...all, owned: await all.objects.owned() }, {}, (one) => (one.restart ? [one] : []));
+    },
+    isQuiet: true,
+  });
+}
+
+async function collectRestart(session: Session, named: Named, options: RestartOptions) {
   const selection = await select(session, named);
   const services = new Set(selection.services);
   for (const service of options.deps ? services : [])
@@ -95,16 +117,7 @@ export async function restart(session: Session, named: Named, options: RestartOp
   // On a developer's cluster, replicas restart together, as in Docker.
   const isProduction = session.cluster.local?.isServer !== false;
   const rolling = workloads.filter((one) => canRoll(one) && !isStopped(one) && (isProduction || overlaps(one)));
-  if (options.dryRun === true) {
-    for (const one of workloads) {
-      const how = `restarts, and ${rolling.includes(one) ? 'keeps serving' : 'is unavailable'} meanwhile`;
-      session.reporter.say(`${serviceOf(one)} ${one.kind === 'Job' ? 'runs again' : how}`);
-    }
-    return session.reporter.say('Volumes keep their data. Other files that the containers have written are lost.');
-  }
-  if (rolling.length > 0) return restartInOrder(all, rolling, options);
-  await stopServices(all, options);
-  await startServices({ ...all, owned: await all.objects.owned() }, {}, (one) => (one.restart ? [one] : []));
+  return { all, workloads, rolling };
 }
 
 /** Restarts each service after its dependencies, so that it finds their new addresses. The `rolling` workloads never stop. */

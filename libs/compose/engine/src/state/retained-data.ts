@@ -1,6 +1,6 @@
 // A cluster of servers retains the data of a deleted claim for a time. Other clusters delete it at once.
 import { type PersistentVolumeClaim, resources } from '#api';
-import { ApiError, formatKey, hasReason, ignoring } from '#machinery';
+import { ApiError, formatDuration, formatKey, hasReason, ignoring } from '#machinery';
 import { type Deletion } from '#plans';
 import { serversApi, type VolumeList } from '#servers-api';
 import { type LiveObject } from './project-objects';
@@ -10,7 +10,7 @@ import { type Session } from './session';
 export async function describeClaimDeletions(session: Session, claims: readonly LiveObject[]): Promise<Deletion[]> {
   if (claims.length === 0) return [];
   const { client, namespace } = session.objects;
-  const volumes = session.cluster.local?.isServer ? 'retained' : await listVolumes(session);
+  const volumes = await listVolumes(session);
   const describe = async ({ metadata, spec }: PersistentVolumeClaim): Promise<Deletion> => {
     const what = `the volume ${metadata?.name}, with its data`;
     const key = { namespace: '', name: spec?.volumeName ?? '' };
@@ -19,9 +19,11 @@ export async function describeClaimDeletions(session: Session, claims: readonly 
       : undefined;
     if (persistent?.spec?.persistentVolumeReclaimPolicy === 'Retain')
       return { what, wayBack: `bind a claim to the PersistentVolume ${key.name}, which keeps the data` };
-    if (volumes === 'no-servers') return { what };
+    const retentionMs = typeof volumes === 'string' ? undefined : volumes.retentionMs;
+    if (volumes === 'no-servers' || retentionMs === 0) return { what };
     const condition = volumes === 'unknown' ? 'if this is a cluster of nestor server, ' : '';
-    const limit = 'while its data is retained (by default for a day, unless space is short)';
+    const time = retentionMs === undefined ? 'by default for a day' : `for ${formatDuration(retentionMs)}`;
+    const limit = `while its data is retained (${time}, unless space is short)`;
     return {
       what,
       wayBack: `${condition}${limit}, run nestor volume undelete ${formatKey(namespace, metadata?.name ?? '')}`,

@@ -59,7 +59,7 @@ export interface Session {
   readonly objects: ProjectObjects;
   readonly reporter: Reporter;
   /** Asks before a command deletes data. Absent if nobody can answer. */
-  readonly prompt?: Pick<PlanDialog, 'confirm' | 'isInteractive'>;
+  readonly prompt?: Partial<Omit<PlanDialog, 'say'>>;
   /** How the user has selected the project. */
   readonly source: ProjectOptions;
   /** Undefined if no file was read. */
@@ -68,8 +68,8 @@ export interface Session {
 
 /** For `runPlan`. */
 export function planDialog({ reporter, prompt }: Session): PlanDialog {
-  const { confirm = async () => false, isInteractive } = prompt ?? {};
-  return { say: (text) => reporter.say(text), confirm, isInteractive };
+  const { confirm = async () => false, isInteractive, offer } = prompt ?? {};
+  return { say: (text) => reporter.say(text), confirm, isInteractive, offer };
 }
 
 export interface FoundProject {

@@ -42,7 +42,7 @@ it('records nothing on the local cluster', async () => {
 it('restores images and variables, replaces only what differs, and lets up continue from there', async () => {
   for (const number of [1, 2, 3, 4]) await shop.up(version(number));
   expect(await shop.replacedBy(() => back({ release: 1, dryRun: true }))).toEqual([]);
-  expect(shop.lines).toContain('  web is replaced with web:1, and is unavailable meanwhile');
+  expect(shop.lines.join('\n')).toContain('\n  web is replaced with web:1, and is unavailable meanwhile\n');
   expect(await shop.replacedBy(() => back({ release: 1 }))).toEqual(['web']);
   const secret = container('web').env![0]!.valueFrom!.secretKeyRef!.name;
   expect(shop.api.get(resources.secrets, `shop/${secret}`)?.data).toEqual({ KEY: btoa('sesame1') });

@@ -2,6 +2,7 @@ import { type Deployment, type Job } from '#api';
 import { type Manifest, objectId } from '#compose';
 import { imageNamesOf, objectNameOf, pinAnnotation, readPins, shortId, uploadedImages } from '#images/pins';
 import { ignoring, isConditionTrue, jsonEquals, UserError } from '#machinery';
+import { type PlanFlags, runPlan } from '#plans';
 import { hostPortsOf } from '#pods';
 import { teamNames } from '#teams';
 import { recordedDependencies } from '../control/lifecycle';
@@ -15,15 +16,14 @@ import { isClaim, isWorkload, type LiveObject, serviceOf, shownName, writtenDige
 import { listReleases, readRelease, type Release, type ReleaseContent } from '../state/releases';
 import { pinImages, renewPods, withPinAnnotation } from '../state/revisions';
 import { type LiveWorkload } from '../state/service-state';
-import { type Session } from '../state/session';
+import { planDialog, type Session } from '../state/session';
 import { describeLimits } from '../state/target';
 import { checkAdmission } from './admission';
 import { formatImages, requireOwnWrites, withRelease } from './record-release';
 
-export interface RollbackOptions {
+export interface RollbackOptions extends PlanFlags {
   /** Default: the last deployed release before what runs now, or the target of a rollback that has just failed. */
   readonly release?: number;
-  readonly dryRun?: boolean;
   /** False: Jobs stay as they are. */
   readonly jobs?: boolean;
   /** Seconds. */
@@ -31,8 +31,28 @@ export interface RollbackOptions {
 }
 
 /** Reports its plan, and returns the whole project to a release, as a new release. Needs no file, writes no claim, and can be repeated. */
-export async function rollback(session: Session, options: RollbackOptions): Promise<void> {
+export function rollback(session: Session, options: RollbackOptions): Promise<void> {
   const { objects, reporter } = session;
+  return runPlan(planDialog(session), options, {
+    collect: () => collectRollback(session, options),
+    plan: ({ release, steps, liveDigest }) => ({
+      kind: 'compose-rollback',
+      lines: [
+        `Rollback of ${objects.project} to release ${release.number} of ${release.time}:`,
+        ...steps.describe().map((line) => `  ${line}`),
+        'Volumes keep their data, so migrations of a database are not undone.',
+      ].map((line) => reporter.escape(line)),
+      reliesOn: { from: liveDigest, to: release.digest },
+    }),
+    apply: async (_, { release, steps, dependencies }) => {
+      const observer = new Observer(session, options.waitTimeout * 1000);
+      await withRelease(session, { command: `rollback ${release.number}`, dependencies }, () => steps.apply(observer));
+    },
+  });
+}
+
+async function collectRollback(session: Session, options: RollbackOptions) {
+  const { objects } = session;
   const [releases, now] = await Promise.all([listReleases(objects), takeSnapshot(objects)]);
   const last = releases.at(-1);
   const earlier = last?.digest === now.digest ? releases.slice(0, -1) : releases;
@@ -46,17 +66,12 @@ export async function rollback(session: Session, options: RollbackOptions): Prom
   const { manifests, dependencies } = await readRelease(objects, release);
   const isMeant = ({ kind }: Manifest): boolean => options.jobs !== false || kind !== 'Job';
   const content = { dependencies, manifests: manifests.filter(isMeant) };
-  const plan = new RollbackPlan(session, content, { ...now, manifests: now.manifests.filter(isMeant) });
-  await plan.check(release);
-  reporter.say(reporter.escape(`Rollback of ${objects.project} to release ${release.number} of ${release.time}:`));
-  for (const line of plan.describe()) reporter.say(`  ${reporter.escape(line)}`);
-  reporter.say('Volumes keep their data, so migrations of a database are not undone.');
-  if (options.dryRun === true) return;
-  const observer = new Observer(session, options.waitTimeout * 1000);
-  await withRelease(session, { command: `rollback ${release.number}`, dependencies }, () => plan.apply(observer));
+  const steps = new RollbackSteps(session, content, { ...now, manifests: now.manifests.filter(isMeant) });
+  await steps.check(release);
+  return { release, steps, dependencies, liveDigest: now.digest };
 }
 
-class RollbackPlan {
+class RollbackSteps {
   /** Without port forwarders. */
   private readonly services: readonly Manifest[];
   /** The services that get new pods. */
