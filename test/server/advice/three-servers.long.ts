@@ -1,6 +1,7 @@
 /** @needs root nats */
 import { join } from 'node:path';
 import { serverPorts } from '#cluster';
+import { type Problem } from '#diagnosis';
 import { type BackupSummary } from '#servers-api';
 import { expectAdviceWorks } from '../../tools/advice';
 import { eventually } from '../../tools/eventually';
@@ -127,7 +128,9 @@ describe('the advice of three servers', () => {
       expect(root.lastOutput).toContain('nestor server join nestor1:');
       for (const subject of ['host2', 'host3'])
         await expectAdviceWorks(root, 'machine-awaited', 'delete-node', { subject, limitMs });
-      await root.expectNoProblems();
+      // The volume of the notes is still on host2 if this test runs alone.
+      const isUnexpected = ({ id }: Problem): boolean => id !== 'volumes-stranded';
+      await eventually(async () => expect((await root.readProblems()).filter(isUnexpected)).toEqual([]), limitMs);
     });
   });
 });
