@@ -14,7 +14,7 @@ export {
 } from './src/problem';
 export { type CrowdedWorkload, findCrowdedWorkloads, findCrowdingNotes } from './src/crowding';
 export { diagnose } from './src/diagnose';
-export { type ClusterProblems, problemsPath } from './src/cluster-problems';
+export { classifyUnavailableApi, type ClusterProblems, problemsPath } from './src/cluster-problems';
 export { mergeProblems } from './src/merge-problems';
 export { findNodeProblems } from './src/rules/nodes';
 export { findVolumeProblems, type VolumeSurroundings } from './src/volume-problems';

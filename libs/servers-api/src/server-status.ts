@@ -28,6 +28,8 @@ export interface ProcessStatus {
   readonly restarts: number;
   /** Why it is not ready. */
   readonly problem?: string;
+  /** With `problem`: it runs for the first time, has not been ready yet, and is within its time to start. */
+  readonly isStarting?: boolean;
 }
 
 /** A module's part of `nestor status`. */

@@ -47,6 +47,8 @@ describe('three servers', () => {
     const killed = lab.start('host1', command);
     await killed.printed(/is healthy/);
     await killed.stop('SIGKILL');
+    // Until its lock expires, the command counts as running.
+    await lab.waitForProblem('host1', { id: 'rolling-restart-running' });
     await lab.waitForProblem('host1', { id: 'settings-change-unfinished' });
     await sh(command);
     for (const text of files()) expect(text).toContain('EVENT_TTL: 2h');

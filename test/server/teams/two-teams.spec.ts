@@ -202,6 +202,10 @@ describe('two teams on one server', () => {
     },
   );
 
+  it('tells a member the status as far as the role sees it', async () => {
+    expect(await member('shop', 'nestor status --kubeconfig $KUBECONFIG')).toMatch(/no problem\.\nYour role sees only/);
+  });
+
   it("lets a member retry only the team's certificates", async () => {
     expect(await member('blog', 'kubectl delete acmecertificate blog.web-tls')).toContain('deleted');
     await expect(member('blog', 'kubectl delete acmecertificate shop.web-tls')).rejects.toThrow('Forbidden');

@@ -60,6 +60,10 @@ export const chineseClusterProblems = {
     summary: '该服务器没有响应，因此其状态未知。',
     nextStep: '请开启该机器或恢复其网络。如果其地址已变更，请参阅运维手册中的“A server has a new address”。',
   },
+  'process-starting': {
+    summary: '进程 {process} 正在启动。',
+    nextStep: '请等待。如果两分钟内仍未就绪，它将被视为故障。',
+  },
   'process-not-ready': {
     summary: '进程 {process} 未就绪。',
     nextStep: '如果它退出或无响应，服务器会重新启动它。若仍无效，请解决其日志指出的问题。',
@@ -165,9 +169,13 @@ export const chineseClusterProblems = {
     summary: 'cluster.yaml 中的更改需要重启才能生效：{keys}。',
     nextStep: '请逐台重启服务器。Pod 会继续运行。',
   },
+  'rolling-restart-running': {
+    summary: '{machine} 上的命令正在逐台升级集群或更改其设置。',
+    nextStep: '请等待其完成。',
+  },
   'settings-change-unfinished': {
     summary: '{machines} 上的设置变更尚未完成。',
-    nextStep: '如果其命令仍在运行，请等待；否则请重新执行该命令，或撤销变更。',
+    nextStep: '请重新执行发起变更的命令，或撤销变更。',
   },
   'settings-differ': {
     summary: 'cluster.yaml 中的 {key} 在各服务器之间不一致：{groups}。',

@@ -881,6 +881,10 @@ export const chinese: Catalogue = {
       summary: '自动扩缩器获取不到指标，因此不会扩缩。',
       nextStep: '请检查指标名称，以及 metrics-server 或指标适配器是否在运行。',
     },
+    'own-api-unavailable': {
+      summary: 'Nestor 的此 API 不可用，因为提供它的进程没有响应。',
+      nextStep: '该进程恢复运行后，它会自行恢复。请先解决机器和组件的问题。',
+    },
     'api-service-unavailable': {
       summary: '聚合 API 不可用，这也会阻止命名空间的删除。',
       nextStep: '请修复其 Service 和 Pod。如果相应软件已卸载，请删除该 APIService。',

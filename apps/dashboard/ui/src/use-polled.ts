@@ -7,6 +7,8 @@ export interface Polled<T> {
 }
 
 const defaultPauseMs = 5_000;
+/** A request to a machine that has lost its power can wait for minutes, during which the last value must not look current. */
+const overdueMs = 30_000;
 
 /** What `load` returns, kept current while the page is visible. It starts empty again when a dependency changes. */
 export function usePolled<T>(
@@ -23,10 +25,15 @@ export function usePolled<T>(
     const refresh = async (former?: T): Promise<void> => {
       if (document.hidden)
         return document.addEventListener('visibilitychange', () => void refresh(former), { once: true, signal });
+      if (former !== undefined) {
+        const error = new Error(`The dashboard has not responded for ${overdueMs / 1000} s.`);
+        timer = setTimeout(() => setState({ scope, value: former, error }), overdueMs);
+      }
       const result = await load(signal).then(
         (value) => ({ value, pauseMs: pauseAfter(value) }),
         (error: Error) => ({ value: former, error, pauseMs: defaultPauseMs }),
       );
+      clearTimeout(timer);
       if (signal.aborted) return;
       setState({ scope, ...result });
       timer = setTimeout(() => void refresh(result.value), result.pauseMs);

@@ -12,9 +12,8 @@ function describeNode(node: ClusterStatus['nodes'][number] | undefined): string 
 
 export function describeCluster(status: ClusterStatus, reader?: Reader): string {
   const { servers, nodes, notes = [], risks = [], replicatedVolumes } = status;
-  // A cluster without servers reports only its problems.
-  if (servers.length === 0)
-    return [status.healthy ? 'The components and the nodes of the cluster work.' : [], notes].flat().join('\n');
+  // A cluster without servers reports only its problems, and so does any cluster to a member.
+  if (servers.length === 0) return [status.healthy ? 'The cluster reports no problem.' : [], notes].flat().join('\n');
   const reports = servers.filter((server): server is ServerStatus => !('error' in server));
   const machines = [
     ...servers.map((server) => {

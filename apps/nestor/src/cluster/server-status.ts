@@ -1,12 +1,16 @@
-import { type AdministratorOptions, asAdministrator, serverDirectory } from '#cluster';
+import { withQuery } from '#client';
+import { type AdministratorOptions, asAdministrator, readCredentials, serverDirectory } from '#cluster';
 import { type ClusterProblems, formatProblemLine, formatProblems, problemsPath } from '#diagnosis';
 import { countOf, hasReason, terminalText, UserError } from '#machinery';
-import { NoServersError, type ServersClient } from '#servers-api/client';
+import { NoServersError, type ServersClient, ServersForbiddenError } from '#servers-api/client';
 import { type OutputOptions, printJson } from '#terminal';
 import { clusterStatus, type ClusterStatus } from '../../../server';
 import { findReader } from '../options/reader';
 import { findRemoteServers } from '../options/remote-servers';
 import { describeCluster } from './cluster-status';
+
+const partialNote =
+  'Your role sees only outages, and the problems of your own volumes. For your workloads, run nestor why.';
 
 /** `nestor status` for a cluster of servers, and for any cluster in a kubeconfig. Fails if anything in the cluster is wrong. */
 export async function printClusterStatus(options: OutputOptions & AdministratorOptions): Promise<void> {
@@ -26,15 +30,17 @@ async function askCluster(servers: ServersClient, options: AdministratorOptions)
   try {
     return (await servers.list<{ status: ClusterStatus }>('servers')).status;
   } catch (error) {
-    if (!(error instanceof NoServersError)) throw error;
+    // Every cluster lists its problems, also for the members of a team.
+    if (!(error instanceof NoServersError || error instanceof ServersForbiddenError)) throw error;
+    const path = withQuery(problemsPath, { namespaces: (await readCredentials(options)).namespace ?? 'default' });
     const { problems: causes, isPartial } = await asAdministrator(options, async (client) => {
-      const response = await client.raw({ method: 'GET', path: problemsPath }).catch((failure: unknown) => {
+      const response = await client.raw({ method: 'GET', path }).catch((failure: unknown) => {
         // Upstream Kubernetes, and older versions.
         throw hasReason(failure, 'NotFound') ? error : failure;
       });
       return response as unknown as ClusterProblems;
     });
-    const notes = isPartial ? ['You may not see the whole cluster, so there may be other problems.'] : [];
+    const notes = isPartial ? [partialNote] : [];
     const problems = causes.map((problem) => formatProblemLine(problem));
     return { healthy: causes.length === 0, causes, problems, notes, servers: [], nodes: [] };
   }

@@ -100,12 +100,17 @@ function formatChecked({ objects, logs, sockets, requests, unreadyPods }: Report
   return `Checked: ${done}.\nNot checked: other requests, and whether responses have the right content.${unready}`;
 }
 
+/** The error of an exec quotes its URL, whose query has the whole command. */
+function withoutQueries(message: string): string {
+  return message.replaceAll(/(https:\/\/[^\s"?]+)\?[^\s"]*/g, '$1');
+}
+
 function unreadLines(unread: readonly Unread[]): string[] {
   const failures = unread
     .filter(({ isForbidden }) => !isForbidden)
     .map(({ resource, message }) =>
       /^pods\/(exec|portforward)/.test(resource)
-        ? `Not inspected: ${message}`
+        ? `Not inspected: ${withoutQueries(message)}`
         : `Could not read ${resource}: ${message}`,
     );
   const forbidden = groupBy(

@@ -26,6 +26,21 @@ export async function lockHolder(
   return held && Buffer.from(held.value).toString();
 }
 
+/** `lockHolder` for a caller without a connection to the store. */
+export async function readLockHolder(server: LocalServer, activity: string): Promise<string | undefined> {
+  const store = await connectToMembers(server);
+  try {
+    return await lockHolder(store, server, activity);
+  } finally {
+    await store.close();
+  }
+}
+
+function connectToMembers({ directory, self }: LocalServer): Promise<KeyValueStore> {
+  const address = storeAddressOf(directory, readKnownServers(directory, self));
+  return connectStore({ ...address, clock: systemClock, random: Math.random, logger: silentLogger() });
+}
+
 /**
  * Runs `work` unless the same activity runs anywhere in the cluster. The lock of a killed process expires after `TTL_SECONDS`, and its own
  * server takes it over at once.
@@ -37,10 +52,9 @@ export async function withClusterLock<T>(
   activity: string,
   work: (store: KeyValueStore, lost: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  const { directory, self } = server;
+  const { self } = server;
   const key = storeKeyOf(server, `locks/${activity}`);
-  const address = storeAddressOf(directory, readKnownServers(directory, self));
-  const store = await connectStore({ ...address, clock: systemClock, random: Math.random, logger: silentLogger() });
+  const store = await connectToMembers(server);
   const ended = new AbortController();
   const mutex = await holdHostMutex(key);
   try {

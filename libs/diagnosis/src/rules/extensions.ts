@@ -1,4 +1,5 @@
 import { findCondition, isObject } from '#machinery';
+import { classifyUnavailableApi } from '../cluster-problems';
 import { type ObjectName, type ObjectRef, refKey, refOf } from '../problem';
 import { type ClusterView } from '../cluster-view';
 import { type Context, type Finding, finding, fromCondition, quote } from '../finding';
@@ -59,7 +60,7 @@ export function* extensionFindings({ view }: Context): Iterable<Finding> {
       field: ['spec', 'service'],
       symptomOf: { kind: 'Service', namespace, name },
     };
-    yield finding('api-service-unavailable', refOf(apiService), {}, details);
+    yield finding(classifyUnavailableApi(apiService), refOf(apiService), {}, details);
   }
 }
 

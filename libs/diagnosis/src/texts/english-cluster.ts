@@ -84,6 +84,10 @@ export const englishClusterProblems = {
       'Switch its machine on, or restore its network. If its address has changed, see "A server has a new address" in the runbooks.',
     steps: ['restart-server', 'remove-server'],
   },
+  'process-starting': {
+    summary: 'The process {process} is starting.',
+    nextStep: 'Wait. It counts as failing if it is not ready within two minutes.',
+  },
   'process-not-ready': {
     summary: 'The process {process} is not ready.',
     nextStep:
@@ -214,9 +218,13 @@ export const englishClusterProblems = {
     nextStep: 'Restart one server at a time. Pods keep running.',
     steps: ['restart-server'],
   },
+  'rolling-restart-running': {
+    summary: 'A command on {machine} is upgrading the cluster or changing its settings, one machine at a time.',
+    nextStep: 'Wait until it has finished.',
+  },
   'settings-change-unfinished': {
     summary: 'A change of settings has not finished on {machines}.',
-    nextStep: 'Wait if its command still runs. Otherwise repeat that command, or undo the change.',
+    nextStep: 'Repeat the command that began it, or undo the change.',
     steps: ['undo-settings'],
   },
   'settings-differ': {

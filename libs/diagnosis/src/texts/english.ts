@@ -966,6 +966,10 @@ export const englishCauses = {
   },
 
   // Rollouts, Jobs and deletion
+  'own-api-unavailable': {
+    summary: 'This API of Nestor is unavailable, because the process that serves it does not respond.',
+    nextStep: 'It returns by itself when that process runs again. Solve the problems of machines and components first.',
+  },
   'api-service-unavailable': {
     summary: 'The aggregated API is unavailable, which also blocks the deletion of namespaces.',
     nextStep: 'Repair its Service and pods. If its software was uninstalled, delete the APIService.',

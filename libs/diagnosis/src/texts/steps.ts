@@ -272,7 +272,7 @@ export const stepDefinitions = {
     isInspection: true,
   },
   'promote-standby': {
-    purpose: 'Go on with the copy on {standby}',
+    purpose: 'Go on with the copy on {standby}, without the later writes',
     command: 'nestor volume promote {target}',
     runsOn: 'api',
     needs: volumeAction('promote'),

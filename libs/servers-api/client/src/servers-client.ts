@@ -22,6 +22,9 @@ const formerlyWithoutPlan: readonly Action['type'][] = ['volumes/delete-snapshot
 /** The cluster does not serve the servers' API. */
 export class NoServersError extends UserError {}
 
+/** RBAC denies the request. */
+export class ServersForbiddenError extends UserError {}
+
 /** Calls the servers' API with the credentials of a kubeconfig. All methods fail with a UserError. */
 export class ServersClient {
   constructor(private readonly access: ClusterAccess) {}
@@ -148,6 +151,7 @@ export class ServersClient {
   private async unlessRefused(response: IncomingMessage): Promise<IncomingMessage> {
     if (response.statusCode === 200) return response;
     const message = terminalLines(messageOfResponse(await text(response)));
+    if (response.statusCode === 403) throw new ServersForbiddenError(message);
     if (response.statusCode !== 404) throw new UserError(message);
     throw new NoServersError(
       `${this.access.server} is not a cluster of nestor server, or has an older version; run this command on one of its machines`,

@@ -39,6 +39,8 @@ export class ProcessGroup implements WatchedProcesses {
   private readonly adopted = new Map<ProcessName, NodeJS.Timeout>();
   private readonly removed = new Set<ProcessName>();
   private readonly logs = new Map<ProcessName, RotatingLog>();
+  /** The monotonic time at which each process was launched, until it is ready. */
+  private readonly startingSince = new Map<ProcessName, number>();
   private shared: SharedProcess | undefined;
 
   constructor(
@@ -125,8 +127,13 @@ export class ProcessGroup implements WatchedProcesses {
     // The predecessor would respond to the health check.
     if (pid && serving && pid !== serving)
       return { name, pid, restarts, problem: `it has not replaced process ${serving} yet` };
-    if (pid !== undefined) return { name, pid, restarts, problem: await checkHealth(name) };
-    return { name, restarts, problem: lastExit === undefined ? 'it has not started' : `it exited (${lastExit})` };
+    if (pid === undefined)
+      return { name, restarts, problem: lastExit === undefined ? 'it has not started' : `it exited (${lastExit})` };
+    const problem = await checkHealth(name);
+    if (problem === undefined) this.startingSince.delete(name);
+    const startingMs = systemClock.monotonic() - (this.startingSince.get(name) ?? -Infinity);
+    const isStarting = restarts === 0 && startingMs < READY_MS;
+    return { name, pid, restarts, problem, ...(isStarting && { isStarting }) };
   }
 
   listRunning(): ReadonlyMap<number, ProcessName> {
@@ -216,6 +223,7 @@ export class ProcessGroup implements WatchedProcesses {
       launch: (command, onLine) => {
         // The log file must exist even if the process prints nothing, because `nestor status` tells users to read it.
         log.write('');
+        this.startingSince.set(name, systemClock.monotonic());
         return this.sharedFor(name)?.start(name, command.env, onLine) ?? spawnProcess(command, onLine);
       },
       log,

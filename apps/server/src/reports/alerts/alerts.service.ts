@@ -118,9 +118,12 @@ export class AlertsService implements OnApplicationBootstrap {
         : await findCriticalCauses(directory, signal);
     // A receiver could only hear of its own outage when that has ended.
     const found = status.found.filter(
-      ({ problem: { id, params } }) => id !== 'alerts-not-delivered' || params['key'] !== 'alertUrlFile',
+      ({ problem: { id, params }, isExpected }) =>
+        !isExpected && (id !== 'alerts-not-delivered' || params['key'] !== 'alertUrlFile'),
     );
-    return { found: [...found, ...causes.found], unchecked: [...status.unchecked, ...causes.unchecked] };
+    // A process that is starting does not resolve the alert about its earlier failure.
+    const undecided = status.found.filter(({ isExpected }) => isExpected).map(({ key }) => key);
+    return { found: [...found, ...causes.found], unchecked: [...status.unchecked, ...undecided, ...causes.unchecked] };
   }
 
   /** A stop of the supervisor lets the request finish, because a message that arrives unrecorded would be sent again. */

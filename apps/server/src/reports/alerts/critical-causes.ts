@@ -24,6 +24,7 @@ const reportedByStatus: readonly ProblemId[] = [
   'claim-beyond-size',
   'claim-fills-disk',
   'api-service-unavailable',
+  'own-api-unavailable',
   'replicated-volume-problem',
 ];
 

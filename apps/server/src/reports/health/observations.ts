@@ -1,5 +1,5 @@
 import { type AcmeCertificate, acmeCertificates } from '#acme';
-import { resources } from '#api';
+import { type APIService, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
   asAdministrator,
@@ -27,6 +27,9 @@ import { wireGuard } from '#network';
 import { type ClusterVolume, operations, type ServerStatus } from '#servers-api/operations';
 import { type MemberStatus } from '#store';
 import { lineageOf, type ReplicatedVolume, type VolumePool } from '#volumes/replicated';
+import { findDifferences } from '../../cluster/settings/differences';
+import { readLocalServer } from '../../machine/local-server';
+import { readLockHolder } from '../../machine/store-lock';
 import { listClusterVolumes } from '../../volumes/objects/cluster-volumes';
 import {
   listMalformedObjects,
@@ -79,11 +82,13 @@ export interface Observations {
   readonly api: ApiObjects | Failure;
   /** The ID of the latest `nestor server recover` in this server's files. Undefined if the cluster was never recovered. */
   readonly lineage?: string;
+  /** The server on which an upgrade or a change of settings is running. Read only while the machines differ in one of those. */
+  readonly restartingFrom?: string;
 }
 
 export interface ApiObjects {
   readonly nodes: readonly NodeReport[];
-  readonly unavailableApis: readonly { readonly name: string; readonly message: string }[];
+  readonly unavailableApis: readonly DeepReadonly<APIService>[];
   readonly volumes: readonly ClusterVolume[];
   readonly replicatedVolumes?: readonly ReplicatedVolume[];
   readonly pools?: readonly DeepReadonly<VolumePool>[];
@@ -111,7 +116,7 @@ export async function observeCluster(directory: ServerDirectory): Promise<Observ
     attempt(() => new ServerMembers(directory, () => known).list()),
     attempt(() => readApi(directory, known)),
   ]);
-  return {
+  const seen: Observations = {
     self: self.name,
     servers: servers.sort((a, b) => a.name.localeCompare(b.name)),
     lineage: lineageOf(self.recoveries?.at(-1)),
@@ -119,6 +124,21 @@ export async function observeCluster(directory: ServerDirectory): Promise<Observ
     learners: 'error' in list ? list : list.filter(({ isLearner }) => isLearner).map(({ address }) => address),
     api: 'error' in api ? api : { ...api, nodes: await addWorkerVersions(directory, api.nodes, known) },
   };
+  if (!isHalfChanged(seen)) return seen;
+  const holder = await attempt(async () => readLockHolder(await readLocalServer(directory.root), 'upgrade'));
+  return typeof holder === 'string' ? { ...seen, restartingFrom: holder } : seen;
+}
+
+/** The versions that run on the servers and workers that respond. */
+export function listVersions({ servers, api }: Observations): { name: string; version: string }[] {
+  return [...servers, ...('error' in api ? [] : api.nodes)].flatMap((machine) =>
+    'version' in machine && machine.version ? { name: machine.name, version: machine.version } : [],
+  );
+}
+
+function isHalfChanged(seen: Observations): boolean {
+  const { problems } = findDifferences(seen.servers.filter((server) => 'sections' in server));
+  return problems.length > 0 || new Set(listVersions(seen).map(({ version }) => version)).size > 1;
 }
 
 /** Turns an error of `read`, or a wait of 10 s, into a `Failure`. */
@@ -185,10 +205,7 @@ async function readApi(directory: ServerDirectory, servers: readonly ServerAddre
         .map(({ type }) => type),
     };
   });
-  const unavailableApis = apiList.items.flatMap(({ metadata, status }) => {
-    const available = findCondition(status, 'Available');
-    return available?.status === 'False' ? { name: metadata?.name ?? '', message: available.message ?? '' } : [];
-  });
+  const unavailableApis = apiList.items.filter(({ status }) => findCondition(status, 'Available')?.status === 'False');
   return {
     nodes,
     unavailableApis,

@@ -180,3 +180,32 @@ it('names a claim that is beyond its size', () => {
     problems: [{ id: 'claim-beyond-size', object: { namespace: 'shop', name: 'data' } }],
   });
 });
+
+describe('what is part of normal work', () => {
+  const directory = serverDirectory('/data');
+  const healthy = { self: 'a', members: new Map([['a', member]]), learners: [], ...withNodes(node) };
+
+  it('shows a process that is starting as a warning without an alert', () => {
+    const starting = { name: 'logs', pid: 7, restarts: 0, problem: 'it is starting', isStarting: true } as const;
+    const { found } = findProblems({ ...healthy, servers: [server('a', { processes: [starting] })] }, directory);
+    expect(found).toMatchObject([{ isExpected: true, problem: { id: 'process-starting', severity: 'warning' } }]);
+  });
+
+  it('advises nothing about different versions while an upgrade is running', () => {
+    const seen = { ...healthy, servers: [server('a'), server('b', { version: '2.0.0' })] };
+    expect(findProblems(seen, directory).found).toMatchObject([{ problem: { id: 'versions-differ' } }]);
+    expect(findProblems({ ...seen, restartingFrom: 'b' }, directory)).toMatchObject({
+      found: [{ isExpected: true, problem: { id: 'rolling-restart-running', steps: [] } }],
+      unchecked: ['differences/'],
+    });
+  });
+});
+
+it("does not advise to delete an unavailable API that is Nestor's own", () => {
+  const unavailableApis = ['nestor-logs', 'metrics-server'].map((name) => ({
+    metadata: { name },
+    spec: { service: { namespace: 'kube-system', name }, groupPriorityMinimum: 1, versionPriority: 1 },
+  }));
+  const { problems } = find({ api: { nodes: [], unavailableApis, volumes: [] } });
+  expect(problems.map(({ id }) => id)).toEqual(['own-api-unavailable', 'api-service-unavailable']);
+});

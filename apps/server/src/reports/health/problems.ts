@@ -1,5 +1,6 @@
 import { type ServerDirectory } from '#cluster';
-import { componentRef, createProblem, quote } from '#diagnosis';
+import { classifyUnavailableApi, componentRef, createProblem, quote } from '#diagnosis';
+import { findCondition } from '#machinery';
 import { findDomainProblems } from './domain-problems';
 import { ClusterFacts } from './cluster-facts';
 import { type Finding, type Findings } from './findings';
@@ -36,10 +37,14 @@ function findObjectProblems(facts: ClusterFacts): Findings {
     const found: Finding[] = facts.hasLeader && !hasStoppedOwnGateway(facts) ? [{ key: 'apis/core', problem }] : [];
     return { found, unchecked: ['nodes/', 'apis/', 'volumes/', 'certificates/'] };
   }
-  const ofApis = api.unavailableApis.map(({ name, message }): Finding => {
+  const ofApis = api.unavailableApis.map((apiService): Finding => {
+    const name = apiService.metadata?.name ?? '';
     const subject = { apiVersion: 'apiregistration.k8s.io/v1', kind: 'APIService', name };
-    const problem = createProblem('api-service-unavailable', subject, {}, { evidence: quote('status', message) });
-    return { key: `apis/${name}`, problem };
+    const evidence = quote('status', findCondition(apiService.status, 'Available')?.message);
+    return {
+      key: `apis/${name}`,
+      problem: createProblem(classifyUnavailableApi(apiService), subject, {}, { evidence }),
+    };
   });
   const { found, unchecked } = findNodeProblems(facts, api);
   return {

@@ -5,6 +5,7 @@ import { findDifferences } from '../../cluster/settings/differences';
 import { findCertificateProblems } from '../../machine/processes/server-status';
 import { type ClusterFacts } from './cluster-facts';
 import { type Finding, type Findings } from './findings';
+import { listVersions } from './observations';
 import { isStoreFull } from './store-problems';
 
 /** These sections describe the whole cluster, so it does not matter which server reports a problem. */
@@ -19,7 +20,10 @@ export function findServerProblems(facts: ClusterFacts): Findings {
     if ('error' in server) finder.addUnreachable(server.name, server.error);
     else finder.checkServer(server);
   }
-  return { found: [...finder.found].map(([key, problem]) => ({ key, problem })), unchecked: finder.unchecked };
+  const found = [...finder.found].map(([key, problem]): Finding =>
+    problem.id === 'process-starting' ? { key, problem, isExpected: true } : { key, problem },
+  );
+  return { found, unchecked: finder.unchecked };
 }
 
 class ServerProblemFinder {
@@ -52,13 +56,20 @@ class ServerProblemFinder {
     for (const [name, section] of Object.entries(server.sections)) this.checkSection(machine, name, section);
   }
 
-  private checkProcess(machine: string, { name, problem: reason, pid, restarts }: ProcessStatus): void {
+  private checkProcess(machine: string, { name, problem: reason, pid, restarts, isStarting }: ProcessStatus): void {
     const { facts } = this;
     if (reason === undefined || (name === 'store' && facts.damaged.includes(machine))) return;
     const key = `servers/${machine}/${name}`;
     const hasExited = pid === undefined && restarts > 0;
     const isStoreSilent = name === 'store' && !facts.seen.members.has(machine);
     if (!this.isStoreWritable && !hasExited && !isStoreSilent) return void this.unchecked.push(key);
+    if (isStarting) {
+      const params = { process: name };
+      return void this.found.set(
+        key,
+        createProblem('process-starting', machineRef(machine), params, { severity: 'warning' }),
+      );
+    }
     const log = facts.describeLog(name, machine);
     const isReadyOn = ({ processes }: ServerStatus): boolean =>
       processes.some((process) => process.name === name && process.problem === undefined);
@@ -103,14 +114,19 @@ function readOlderProblems(machine: string, { problems, nextStep, isStoreDamaged
 
 /** Versions and settings that differ between the machines. */
 export function findDifferenceProblems({ reports, seen }: ClusterFacts): Findings {
-  const workers = 'error' in seen.api ? [] : seen.api.nodes;
-  const versions = new Set([...reports, ...workers].flatMap(({ version }) => version ?? []));
+  if (seen.restartingFrom !== undefined) {
+    const params = { machine: seen.restartingFrom };
+    const problem = createProblem('rolling-restart-running', clusterRef('settings'), params, { severity: 'warning' });
+    return { found: [{ key: 'differences/running', problem, isExpected: true }], unchecked: ['differences/'] };
+  }
+  const running = listVersions(seen);
+  const versions = new Set(running.map(({ version }) => version));
   const found = findDifferences(reports).problems.map((problem): Finding => ({
     key: `differences/${problem.params['key'] ?? 'unfinished'}`,
     problem,
   }));
   if (versions.size <= 1) return { found, unchecked: [] };
-  const machines = [...reports, ...workers].flatMap(({ name, version }) => (version ? `${name}: ${version}` : []));
+  const machines = running.map(({ name, version }) => `${name}: ${version}`);
   const details = { severity: 'warning', evidence: quote('status', machines.join(', ')) } as const;
   const problem = createProblem(
     'versions-differ',

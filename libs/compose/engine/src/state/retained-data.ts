@@ -22,7 +22,8 @@ export async function describeClaimDeletions(session: Session, claims: readonly 
     const retentionMs = typeof volumes === 'string' ? undefined : volumes.retentionMs;
     if (volumes === 'no-servers' || retentionMs === 0) return { what };
     const condition = volumes === 'unknown' ? 'if this is a cluster of nestor server, ' : '';
-    const time = retentionMs === undefined ? 'by default for a day' : `for ${formatDuration(retentionMs)}`;
+    const time =
+      retentionMs === undefined ? 'by default for a day' : `for ${formatDuration(retentionMs).replace('h0m0s', 'h')}`;
     const limit = `while its data is retained (${time}, unless space is short)`;
     return {
       what,
