@@ -1,6 +1,6 @@
 import { type Evidence, type ObjectRef, type Problem, type ProblemId, type Severity } from './problem';
 import { english, textOf } from './texts/catalogue';
-import { type Params } from './texts/definitions';
+import { type Params, type ProblemDefinition, problemDefinitions } from './texts/definitions';
 
 export interface ProblemDetails {
   /** Default: critical. */
@@ -19,5 +19,7 @@ export function createProblem<Id extends ProblemId>(
 ): Problem {
   const entries = Object.entries<string | number | undefined>(given);
   const params = Object.fromEntries(entries.filter(([, value]) => value !== undefined)) as Problem['params'];
-  return { id, severity, object, ...textOf({ id, params }, english), params, evidence, affected, since };
+  const problem = { id, severity, object, ...textOf({ id, params }, english), params, evidence, affected, since };
+  const { isExpected }: ProblemDefinition = problemDefinitions[id];
+  return isExpected ? { ...problem, severity: 'warning', isExpected } : problem;
 }

@@ -62,6 +62,8 @@ export interface Problem {
   readonly evidence: readonly Evidence[];
   /** What suffers from the cause, without `object`. Pods come last. */
   readonly affected: readonly ObjectRef[];
+  /** Part of normal work, such as a start. `nestor status` shows it, `nestor why` has it as a note, and no alert is sent. */
+  readonly isExpected?: true;
   /** When it began or last happened, in RFC 3339. */
   readonly since?: string;
 }

@@ -23,6 +23,8 @@ it.each<[string, string, Partial<CopyStatus>, Partial<CopyStatus>, RegExp]>([
     /volume restore x\/y g1-.*rollback x\/y .*\(deletes data\): nestor volume delete-snapshot x\/y g1-\S+$/,
   ],
   ['a last copy that is damaged', 'b', {}, { ...old, isDamaged: true }, /the copy on b cannot be read.*promote/],
+  ['a first copy', 'ab', {}, {}, /has no standby until b has received its first copy/],
+  ['a first copy that fails', 'ab', {}, { error: 'no space' }, /lacks a current standby.*b reports: no space/],
   ['a standby that lags', 'ab', {}, old, /b is more than a minute behind/],
   ['a dead standby that was current', 'a', {}, { ...old, isCurrent: true }, /b is not ready/],
   ['a full volume', 'ab', { usedBytes: 16 << 20 }, old, /The volume is full/],

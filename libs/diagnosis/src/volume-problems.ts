@@ -180,14 +180,21 @@ class VolumeInspection {
     if (standbys.length - behind.length >= policy.standbys) return undefined;
     const severity = 'warning';
     if (behind.length > 0) {
-      const evidence = quote('status', ...behind.map((node) => this.describeLag(node)));
       const machines = behind.join(', ');
+      if (behind.every((node) => this.isReceivingFirstCopy(node)))
+        return this.create('StandbyBehind', 'volume-first-copy-running', { machines });
+      const evidence = quote('status', ...behind.map((node) => this.describeLag(node)));
       return this.create('StandbyBehind', 'volume-standby-behind', { machines }, { severity, evidence });
     }
     const servers = pools?.filter(isReady).length ?? Infinity;
     const copies = policy.standbys + 1;
     if (servers >= copies) return this.create('StandbyBehind', 'volume-no-room-for-standby', {}, { severity });
     return this.create('StandbyBehind', 'volume-needs-more-servers', { copies, servers }, { severity });
+  }
+
+  private isReceivingFirstCopy(node: string): boolean {
+    const { snapshot, error } = this.volume.status.copies[node] ?? {};
+    return this.surroundings.isReady(node) && snapshot === undefined && error === undefined;
   }
 
   /** Undefined if the standby is current. */

@@ -42,7 +42,7 @@ END`);
     await receivers.startWebhook();
     await Promise.all([
       receivers.expectOnce(/^PROBLEM: apiservice\/v1.example.com: The aggregated API is unavailable.* Next: Repair /),
-      receivers.expectOnce(/^PROBLEM: pod\/web in default: .* Next: .* run nestor why pod\/web -n default\.$/),
+      receivers.expectOnce(/^PROBLEM: pod\/web in default: .* Next: .* run nestor why pod\/web -n default\. /),
     ]);
   });
 

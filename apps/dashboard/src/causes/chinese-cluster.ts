@@ -242,8 +242,13 @@ export const chineseClusterProblems = {
     nextStep: '请让 {machine} 连同其磁盘恢复运行，这些写入将保存在快照中。',
   },
   'volume-writes-kept': {
-    summary: '{holder} 另行保留了 {time} 的快照，其中包含该卷缺少的写入。此类快照共 {count} 个。',
+    summary:
+      '{holder} 另行保留了该卷缺少的写入，它们发生在该卷离开此服务器之前。其快照创建于 {time}。此类快照共 {count} 个。',
     nextStep: '请决定是否需要这些写入。',
+  },
+  'volume-first-copy-running': {
+    summary: '在 {machines} 接收完首个副本之前，该卷没有备用副本。',
+    nextStep: '请等待。卷的数据越多，复制所需时间越长。',
   },
   'volume-standby-behind': {
     summary: '该卷缺少最新的备用副本，因为 {machines} 上的副本未同步。',

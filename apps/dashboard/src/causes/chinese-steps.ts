@@ -41,7 +41,7 @@ export const chineseSteps: Catalogue['steps'] = {
   'restore-node-volumes': '从备份将这些卷恢复到 {targetNode}',
   'list-volumes': '查看所有卷的副本',
   'promote-standby': '使用 {standby} 上的副本继续运行（不含之后的写入）',
-  'roll-back-volume': '使用快照中的数据继续运行',
+  'roll-back-volume': '回退到该快照（不含之后的写入）',
   'copy-snapshot': '在新的申领中查看该快照',
   'accept-loss': '接受这些写入的丢失',
   'delete-snapshot': '放弃快照中的写入',

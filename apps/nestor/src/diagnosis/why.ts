@@ -88,6 +88,8 @@ function printReport(report: Report, reader: Reader): void {
   if (last?.result === 'failed') console.log(`The connection stops at: ${last.name}.`);
   else if (causes.length === 0 && rows.some(({ result }) => result !== 'ok'))
     console.log('No problems found in the steps that could be checked.');
+  else if (causes.length === 0 && unread.some(isFailedRead))
+    console.log('No problems found in what could be read. Some reads have failed, which may hide a problem.');
   else console.log(causes.length === 0 ? 'No problems found.' : `${countOf(causes.length, 'cause')} found.`);
   if (causes.length === 0) console.log(formatChecked(checked));
   for (const line of unreadLines(unread)) console.error(terminalText(line));
@@ -100,7 +102,16 @@ function formatChecked({ objects, logs, sockets, requests, unreadyPods }: Report
   return `Checked: ${done}.\nNot checked: other requests, and whether responses have the right content.${unready}`;
 }
 
-/** The error of an exec quotes its URL, whose query has the whole command. */
+/** Many healthy pods cannot be inspected, such as those without `cat`. */
+function isInspection(resource: string): boolean {
+  return /^pods\/(exec|portforward)/.test(resource);
+}
+
+function isFailedRead({ resource, isForbidden }: Unread): boolean {
+  return !isForbidden && !isInspection(resource);
+}
+
+/** An error may quote a URL, whose query has the whole command of an exec. */
 function withoutQueries(message: string): string {
   return message.replaceAll(/(https:\/\/[^\s"?]+)\?[^\s"]*/g, '$1');
 }
@@ -109,9 +120,9 @@ function unreadLines(unread: readonly Unread[]): string[] {
   const failures = unread
     .filter(({ isForbidden }) => !isForbidden)
     .map(({ resource, message }) =>
-      /^pods\/(exec|portforward)/.test(resource)
+      isInspection(resource)
         ? `Not inspected: ${withoutQueries(message)}`
-        : `Could not read ${resource}: ${message}`,
+        : `Could not read ${resource}: ${withoutQueries(message)}`,
     );
   const forbidden = groupBy(
     unread.filter(({ isForbidden }) => isForbidden),

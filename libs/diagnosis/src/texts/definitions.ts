@@ -6,6 +6,8 @@ export interface ProblemDefinition {
   readonly summary: string;
   readonly nextStep: string;
   readonly steps?: readonly StepId[];
+  /** As in `Problem`. Such a problem is always a warning. */
+  readonly isExpected?: true;
 }
 
 /** The one catalogue of problems. A broken cluster explains broken workloads, so its problems come first. */

@@ -87,6 +87,7 @@ export const englishClusterProblems = {
   'process-starting': {
     summary: 'The process {process} is starting.',
     nextStep: 'Wait. It counts as failing if it is not ready within two minutes.',
+    isExpected: true,
   },
   'process-not-ready': {
     summary: 'The process {process} is not ready.',
@@ -221,6 +222,7 @@ export const englishClusterProblems = {
   'rolling-restart-running': {
     summary: 'A command on {machine} is upgrading the cluster or changing its settings, one machine at a time.',
     nextStep: 'Wait until it has finished.',
+    isExpected: true,
   },
   'settings-change-unfinished': {
     summary: 'A change of settings has not finished on {machines}.',
@@ -310,9 +312,14 @@ export const englishClusterProblems = {
   },
   'volume-writes-kept': {
     summary:
-      '{holder} has kept a snapshot of {time} aside, with writes that the volume lacks. Snapshots of this kind: {count}.',
+      '{holder} has kept writes aside that the volume lacks, from before the volume left that server. It took their snapshot at {time}. Snapshots of this kind: {count}.',
     nextStep: 'Decide whether you need those writes.',
     steps: ['copy-snapshot', 'roll-back-volume', 'delete-snapshot'],
+  },
+  'volume-first-copy-running': {
+    summary: 'The volume has no standby until {machines} has received its first copy.',
+    nextStep: 'Wait. The copy takes longer the more data the volume has.',
+    isExpected: true,
   },
   'volume-standby-behind': {
     summary: 'The volume lacks a current standby, because the copy on {machines} is not up to date.',

@@ -278,7 +278,7 @@ export const stepDefinitions = {
     needs: volumeAction('promote'),
   },
   'roll-back-volume': {
-    purpose: 'Go on with the data of the snapshot',
+    purpose: 'Go back to the snapshot, without the later writes',
     command: 'nestor volume rollback {target} {snapshot}',
     runsOn: 'api',
     needs: volumeAction('rollback'),

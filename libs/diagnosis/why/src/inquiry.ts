@@ -136,8 +136,11 @@ export class Inquiry {
 
   private async addClusterProblems(report: Report, isRelevant: (problem: Problem) => boolean): Promise<Report> {
     const { problems = [], unread = [] } = (await this.sources.clusterProblems) ?? {};
-    const causes = mergeRelevantProblems(problems, report.causes, isRelevant);
-    return { ...report, causes, unread: [...report.unread, ...unread] };
+    const merged = mergeRelevantProblems(problems, report.causes, isRelevant);
+    const causes = merged.filter(({ isExpected }) => !isExpected);
+    const expected = merged.filter(({ isExpected }) => isExpected);
+    const notes = expected.length === 0 ? report.notes : [...expected, ...(report.notes ?? [])];
+    return { ...report, causes, notes, unread: [...report.unread, ...unread] };
   }
 
   /** @throws UserError if a namespace does not exist, or if the user may read no pods, so that "no problems" would mean nothing */

@@ -100,3 +100,13 @@ it('says that a list has only what the user may see', async () => {
   await client.list('volumes', undefined, warn);
   expect(warn).toHaveBeenCalledWith(expect.stringContaining('only the volumes of the namespace shop'));
 });
+
+it("adds the user's context to the advised commands that work from a laptop", async () => {
+  const laptop = new ServersClient({ server: 'https://cluster.test' } as ClusterAccess, { context: 'my prod' });
+  respond([{ text: 'Run nestor volume rollback shop/data s1, or on a server nestor volume adopt v.' }, ...done]);
+  const say = (text: string): void => void output.push(text);
+  await laptop.act({ say, warn: say }, { type: 'volumes/snapshot', namespace: 'shop', name: 'data', options: {} });
+  expect(output).toEqual([
+    "Run nestor volume rollback --context 'my prod' shop/data s1, or on a server nestor volume adopt v.",
+  ]);
+});

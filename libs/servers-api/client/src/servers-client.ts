@@ -7,12 +7,16 @@ import { streamLines } from '#host';
 import { errorMessage, scaleTimeout, terminalText, UserError } from '#machinery';
 import { type PlanDialog, type PlanFlags, runPlan, willAsk } from '#plans';
 import { type Action, actionOptions, type Progress, serversApi } from '#servers-api';
+import { shellWord } from '#terminal';
 
 type Output = Record<'say' | 'warn', (text: string) => void>;
 
 /** What a dry run has reported. */
 type Preview = Pick<Progress, 'planDigest' | 'question'> & { readonly lines: readonly string[] };
 
+/** The beginnings of the commands that work through this API. */
+const remoteCommand =
+  /\bnestor (status|server backup (list|restore)|volume (list|snapshots?|delete-snapshot|restore|rollback|promote|accept-loss|undelete))\b/g;
 const SILENCE_MS = scaleTimeout(60_000);
 /** These read their answer from standard input also without a terminal. */
 const alwaysAsking: readonly Action['type'][] = ['volumes/rollback', 'volumes/promote', 'volumes/undelete'];
@@ -27,7 +31,11 @@ export class ServersForbiddenError extends UserError {}
 
 /** Calls the servers' API with the credentials of a kubeconfig. All methods fail with a UserError. */
 export class ServersClient {
-  constructor(private readonly access: ClusterAccess) {}
+  /** @param selection the flags with which the user has selected the cluster. They are added to the commands that the server advises */
+  constructor(
+    private readonly access: ClusterAccess,
+    private readonly selection: { readonly kubeconfig?: string; readonly context?: string } = {},
+  ) {}
 
   /**
    * A user who may not list the backups or volumes of the whole cluster gets those of `namespace`, by default the context's.
@@ -74,29 +82,29 @@ export class ServersClient {
   /** Prints the progress, and resolves with its last message. `options` may be all flags of a command: only the action's are sent. */
   async act({ say, warn }: Output, action: Action): Promise<Progress> {
     const last = await this.follow(action, await this.post(action), ({ text: line, warning }) => {
-      if (line !== undefined) say(terminalLines(line));
-      if (warning !== undefined) warn(terminalLines(warning));
+      if (line !== undefined) say(this.forReader(line));
+      if (warning !== undefined) warn(this.forReader(warning));
     });
-    if (last.error !== undefined) throw new UserError(terminalLines(last.error));
+    if (last.error !== undefined) throw new UserError(this.forReader(last.error));
     return last;
   }
 
   private async preview({ warn }: Output, action: Action): Promise<Preview> {
     const response = await this.post({ ...action, options: { ...action.options, dryRun: true } });
     if (response.statusCode === 400 && formerlyWithoutPlan.includes(action.type)) {
-      warn(`Note: the server cannot show a plan: ${terminalLines(messageOfResponse(await text(response)))}`);
+      warn(`Note: the server cannot show a plan: ${this.forReader(messageOfResponse(await text(response)))}`);
       return { lines: [`This runs ${action.type} for ${action.namespace}/${action.name}.`] };
     }
     const lines: string[] = [];
     let offer: Progress = {};
     const last = await this.follow(action, response, (progress) => {
-      if (progress.warning !== undefined) warn(terminalLines(progress.warning));
+      if (progress.warning !== undefined) warn(this.forReader(progress.warning));
       // Only the note that this was a dry run follows the digest.
-      if (progress.text !== undefined && offer.planDigest === undefined) lines.push(terminalLines(progress.text));
+      if (progress.text !== undefined && offer.planDigest === undefined) lines.push(this.forReader(progress.text));
       if (progress.planDigest !== undefined) offer = progress;
     });
-    if (last.error !== undefined && !last.isPartial) throw new UserError(terminalLines(last.error));
-    if (last.error !== undefined) lines.push(terminalLines(last.error));
+    if (last.error !== undefined && !last.isPartial) throw new UserError(this.forReader(last.error));
+    if (last.error !== undefined) lines.push(this.forReader(last.error));
     return { lines, planDigest: offer.planDigest, question: offer.question && terminalText(offer.question) };
   }
 
@@ -126,7 +134,7 @@ export class ServersClient {
     }
     if (last.done || last.error !== undefined) return last;
     const lost = `the connection to ${this.access.server} was lost (${reason}). Unless its server has failed, the action goes on, and kubectl events -n ${namespace || 'kube-system'} will show its result`;
-    throw new UserError(terminalLines(lost));
+    throw new UserError(this.forReader(lost));
   }
 
   private async send(namespace: string, path: readonly string[], body?: string): Promise<IncomingMessage> {
@@ -150,15 +158,21 @@ export class ServersClient {
 
   private async unlessRefused(response: IncomingMessage): Promise<IncomingMessage> {
     if (response.statusCode === 200) return response;
-    const message = terminalLines(messageOfResponse(await text(response)));
+    const message = this.forReader(messageOfResponse(await text(response)));
     if (response.statusCode === 403) throw new ServersForbiddenError(message);
     if (response.statusCode !== 404) throw new UserError(message);
     throw new NoServersError(
       `${this.access.server} is not a cluster of nestor server, or has an older version; run this command on one of its machines`,
     );
   }
-}
 
-function terminalLines(lines: string): string {
-  return lines.split('\n').map(terminalText).join('\n');
+  /** Makes the server's text safe for a terminal, and its commands work as printed. */
+  private forReader(message: string): string {
+    const flags = (['kubeconfig', 'context'] as const).flatMap((name) => {
+      const value = this.selection[name];
+      return value === undefined ? [] : ` --${name} ${shellWord(value)}`;
+    });
+    const lines = message.split('\n').map(terminalText).join('\n');
+    return lines.replaceAll(remoteCommand, (command) => command + flags.join(''));
+  }
 }

@@ -43,7 +43,9 @@ export function useOperation(client: Pick<KubernetesClient, 'send'>, path: strin
             planDigest: changedPlan.digest,
           });
         if (planDigest) update({ planDigest });
-        if (text !== undefined) update({ lines: [...current.lines, text.trimEnd()] });
+        // Only the command line's note that this was a dry run follows the digest.
+        if (text !== undefined && current.planDigest === undefined)
+          update({ lines: [...current.lines, text.trimEnd()] });
         if (warning) update({ warnings: [...current.warnings, warning] });
         if (backup) update({ warnings: [...current.warnings, ...listBackupGaps(backup)] });
         // The user may go on with the part that is possible.

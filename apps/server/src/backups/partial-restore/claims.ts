@@ -137,7 +137,7 @@ export class ClaimRestorer {
     if (replaced !== undefined)
       deletes.push({
         what: `the present claim ${keyOf(step.manifest)}, whose data stays in its volume`,
-        wayBack: `nestor volume adopt ${replaced}`,
+        wayBack: `as root on a server, run nestor volume adopt ${replaced}`,
       });
     return { ...planned, deletes, note: [planned.note, ...pods, ...losses, advice].join('') };
   }

@@ -118,11 +118,11 @@ export class AlertsService implements OnApplicationBootstrap {
         : await findCriticalCauses(directory, signal);
     // A receiver could only hear of its own outage when that has ended.
     const found = status.found.filter(
-      ({ problem: { id, params }, isExpected }) =>
+      ({ problem: { id, params, isExpected } }) =>
         !isExpected && (id !== 'alerts-not-delivered' || params['key'] !== 'alertUrlFile'),
     );
     // A process that is starting does not resolve the alert about its earlier failure.
-    const undecided = status.found.filter(({ isExpected }) => isExpected).map(({ key }) => key);
+    const undecided = status.found.filter(({ problem }) => problem.isExpected).map(({ key }) => key);
     return { found: [...found, ...causes.found], unchecked: [...status.unchecked, ...undecided, ...causes.unchecked] };
   }
 

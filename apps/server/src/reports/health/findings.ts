@@ -5,8 +5,6 @@ export interface Finding {
   /** Stays the same while the problem lasts, even if its ID or its text changes: `nodes/host1/DiskPressure`. Alerts are identified by it. */
   readonly key: string;
   readonly problem: Problem;
-  /** Part of normal work, such as a start. The status shows it, and no alert is sent. */
-  readonly isExpected?: true;
 }
 
 export interface Findings {

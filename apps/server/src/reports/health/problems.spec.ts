@@ -57,7 +57,11 @@ it.each<[string, Partial<Observations>, string[]]>([
     { servers: [server('a'), down('b')], ...withNodes({ ...node, name: 'b', ready: false }) },
     ['b: systemctl restart nestor-server', 'nestor server remove b'],
   ],
-  ['server-unreachable', { servers: [down('a'), server('b')] }, ['a: systemctl restart nestor-server']],
+  [
+    'server-unreachable',
+    { servers: [down('a'), server('b')], api: { error: 'refused' } },
+    ['a: systemctl restart nestor-server'],
+  ],
 ])('reports %s once, with the steps that fit the cluster', (id, seen, commands) => {
   expect(find(seen)).toMatchObject({ problems: [{ id }], commands });
 });
@@ -188,14 +192,14 @@ describe('what is part of normal work', () => {
   it('shows a process that is starting as a warning without an alert', () => {
     const starting = { name: 'logs', pid: 7, restarts: 0, problem: 'it is starting', isStarting: true } as const;
     const { found } = findProblems({ ...healthy, servers: [server('a', { processes: [starting] })] }, directory);
-    expect(found).toMatchObject([{ isExpected: true, problem: { id: 'process-starting', severity: 'warning' } }]);
+    expect(found).toMatchObject([{ problem: { isExpected: true, id: 'process-starting', severity: 'warning' } }]);
   });
 
   it('advises nothing about different versions while an upgrade is running', () => {
     const seen = { ...healthy, servers: [server('a'), server('b', { version: '2.0.0' })] };
     expect(findProblems(seen, directory).found).toMatchObject([{ problem: { id: 'versions-differ' } }]);
     expect(findProblems({ ...seen, restartingFrom: 'b' }, directory)).toMatchObject({
-      found: [{ isExpected: true, problem: { id: 'rolling-restart-running', steps: [] } }],
+      found: [{ problem: { isExpected: true, id: 'rolling-restart-running', steps: [] } }],
       unchecked: ['differences/'],
     });
   });

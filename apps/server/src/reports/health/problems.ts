@@ -23,10 +23,11 @@ export function findProblems(observations: Observations, directory: ServerDirect
   return { found: parts.flatMap(({ found }) => found), unchecked: parts.flatMap(({ unchecked }) => unchecked) };
 }
 
-/** A server that is no longer in the cluster runs no gateway, so the gateway's log would not help. */
+/** A server that is stopped, or no longer in the cluster, runs no gateway. So the gateway's log would not help. */
 function hasStoppedOwnGateway({ reports, seen }: ClusterFacts): boolean {
-  const { causes = [] } = reports.find(({ name }) => name === seen.self)?.sections['membership'] ?? {};
-  return causes.some(({ id }) => id === 'server-stood-down' || id === 'server-removed');
+  const own = reports.find(({ name }) => name === seen.self);
+  const { causes = [] } = own?.sections['membership'] ?? {};
+  return own === undefined || causes.some(({ id }) => id === 'server-stood-down' || id === 'server-removed');
 }
 
 function findObjectProblems(facts: ClusterFacts): Findings {

@@ -20,10 +20,7 @@ export function findServerProblems(facts: ClusterFacts): Findings {
     if ('error' in server) finder.addUnreachable(server.name, server.error);
     else finder.checkServer(server);
   }
-  const found = [...finder.found].map(([key, problem]): Finding =>
-    problem.id === 'process-starting' ? { key, problem, isExpected: true } : { key, problem },
-  );
-  return { found, unchecked: finder.unchecked };
+  return { found: [...finder.found].map(([key, problem]) => ({ key, problem })), unchecked: finder.unchecked };
 }
 
 class ServerProblemFinder {
@@ -63,13 +60,8 @@ class ServerProblemFinder {
     const hasExited = pid === undefined && restarts > 0;
     const isStoreSilent = name === 'store' && !facts.seen.members.has(machine);
     if (!this.isStoreWritable && !hasExited && !isStoreSilent) return void this.unchecked.push(key);
-    if (isStarting) {
-      const params = { process: name };
-      return void this.found.set(
-        key,
-        createProblem('process-starting', machineRef(machine), params, { severity: 'warning' }),
-      );
-    }
+    if (isStarting)
+      return void this.found.set(key, createProblem('process-starting', machineRef(machine), { process: name }));
     const log = facts.describeLog(name, machine);
     const isReadyOn = ({ processes }: ServerStatus): boolean =>
       processes.some((process) => process.name === name && process.problem === undefined);
@@ -116,8 +108,8 @@ function readOlderProblems(machine: string, { problems, nextStep, isStoreDamaged
 export function findDifferenceProblems({ reports, seen }: ClusterFacts): Findings {
   if (seen.restartingFrom !== undefined) {
     const params = { machine: seen.restartingFrom };
-    const problem = createProblem('rolling-restart-running', clusterRef('settings'), params, { severity: 'warning' });
-    return { found: [{ key: 'differences/running', problem, isExpected: true }], unchecked: ['differences/'] };
+    const problem = createProblem('rolling-restart-running', clusterRef('settings'), params);
+    return { found: [{ key: 'differences/running', problem }], unchecked: ['differences/'] };
   }
   const running = listVersions(seen);
   const versions = new Set(running.map(({ version }) => version));

@@ -112,7 +112,7 @@ export class VolumeCommands extends VolumeOperations {
 
   private async connectToServers(): Promise<{ servers: ServersClient; namespace: string }> {
     const access = await readCredentials(this.cluster);
-    return { servers: new ServersClient(access), namespace: access.namespace || 'default' };
+    return { servers: new ServersClient(access, this.cluster), namespace: access.namespace || 'default' };
   }
 }
 

@@ -80,7 +80,7 @@ export function identifyGroup(group: readonly ReplicatedVolume[]): unknown[] {
  * @throws UserError
  */
 export async function applyMove(client: ObjectClient, { volume, group }: GroupFacts, plan: MovePlan): Promise<void> {
-  const { claim, primary } = volume.spec;
+  const { primary } = volume.spec;
   const move: Move = { ...plan.move, id: randomUUID() };
   const isAsPlanned = (current: ReplicatedVolume): boolean =>
     jsonEquals(identifyGroup([current]), identifyGroup([volume]));
@@ -93,7 +93,7 @@ export async function applyMove(client: ObjectClient, { volume, group }: GroupFa
       if (
         volumes.some(({ spec }) => spec.primary !== move.to || !jsonEquals(spec.lastSwitch?.snapshots, move.snapshots))
       )
-        throw new UserError(`${claim} has moved for another reason meanwhile; see nestor volume list, and try again`);
+        throw new UserError(describeOvertaking(volume, volumes));
       return undefined;
     }
     if (remaining.some(({ spec }) => spec.move?.isForced || spec.move?.snapshots))
@@ -102,6 +102,15 @@ export async function applyMove(client: ObjectClient, { volume, group }: GroupFa
       `the request was called off, because the state of ${[...new Set([primary, move.to])].join(' or ')} has changed; see nestor volume list, and try again`,
     );
   });
+}
+
+/** Each switch raises the generation by one. After two, it is unknown whether the first was this command's. */
+function describeOvertaking(planned: ReplicatedVolume, current: readonly ReplicatedVolume[]): string {
+  const { claim, generation } = planned.spec;
+  const now = current.find(({ metadata }) => metadata.name === planned.metadata.name);
+  if (now?.spec.generation === generation + 1)
+    return `another command or a failover has changed ${claim} first, so this command has changed nothing; see nestor volume list`;
+  return `after this request, another command or a failover has changed ${claim} again. The states that it has left are in: nestor volume snapshots ${claim}`;
 }
 
 /**

@@ -7,7 +7,7 @@ import { findDataAtRisk } from '../state/container-data';
 import { deleteVersionHolds } from '../state/held-versions';
 import { removeNamespaceIfEmpty } from '../state/namespace';
 import { recordNodePaths } from '../state/node-paths';
-import { isClaim, isWorkload, type LiveObject, serviceOf, shownName } from '../state/project-objects';
+import { isClaim, isWorkload, type LiveObject, serviceOf, shownName, writtenDigest } from '../state/project-objects';
 import { deleteReleases, listReleases } from '../state/releases';
 import { checkServiceNames } from '../state/replicas';
 import { describeClaimDeletions } from '../state/retained-data';
@@ -100,7 +100,8 @@ function planDown(project: string, { removable, inContainers, selected, doomed }
     lines: [`This removes ${services} of ${project}. With its last service, a project loses its releases.`],
     deletes,
     keeps: selected.filter((claim) => !doomed.has(claim)).map(({ metadata }) => `the volume ${metadata?.name}`),
-    reliesOn: [...workloads, ...doomed.keys()].map(({ metadata }) => metadata?.uid),
+    // The digest changes when somebody deploys the service again.
+    reliesOn: [...workloads, ...doomed.keys()].map((object) => [object.metadata?.uid, writtenDigest(object)]),
     question: deletes.length > 0 ? 'Delete this data?' : undefined,
   };
 }

@@ -1,5 +1,6 @@
+import { formatTime } from '#machinery';
 import { type Plan, type Refusal, refuse } from '#plans';
-import { type ReplicatedVolume } from '#volumes/replicated';
+import { parseSnapshot, type ReplicatedVolume } from '#volumes/replicated';
 import { findSnapshot } from '../rollback/plan';
 
 export interface DeleteSnapshotPlan extends Plan {
@@ -32,12 +33,13 @@ export function planDeleteSnapshot(
   const subvolumes = [...new Set(copies.map(({ subvolume }) => subvolume))].sort();
   const isKept = subvolumes.includes(name);
   const isRequested = spec.discarded?.includes(name) === true;
+  const time = formatTime(parseSnapshot(subvolumes[0]!).time);
   const rescue = `To save its data first: nestor volume restore ${spec.claim} ${name} --as <new claim>`;
   return {
     kind: 'delete-snapshot',
     subvolumes,
     lines: [
-      `This deletes the snapshot ${name} of ${spec.claim} on all servers.`,
+      `This deletes the snapshot ${name} of ${spec.claim} on all servers. It was taken at ${time}.`,
       ...(isRequested ? ['An earlier command has requested that already.'] : []),
       ...(isRequested || spec.isReleased ? [] : [rescue]),
     ],
