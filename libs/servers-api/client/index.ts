@@ -1,2 +1,2 @@
 /** Apart from the messages, whose types the dashboard's page imports. */
-export { NoServersError, ServersClient, ServersForbiddenError } from './src/servers-client';
+export { ServersClient, ServersRefusalError } from './src/servers-client';

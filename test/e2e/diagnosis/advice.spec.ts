@@ -162,6 +162,14 @@ describe('the advice of nestor why', () => {
     await expectAdviceWorks(user, 'ingress-class-missing', 'list-ingress-classes');
   });
 
+  it('reads the log of a container that crashes, also after it has restarted', async () => {
+    const annotations = { 'nestor.dev/fake-exit-after': '20s', 'nestor.dev/fake-exit-code': '1' };
+    await cluster.apply(deployment('web'));
+    await patch('web', { template: { metadata: { annotations } } });
+    await expectAdviceWorks(user, 'container-crashes', 'read-container-log');
+    await expectAdviceWorks(user, 'container-crashes', 'read-previous-log');
+  });
+
   it('sends a user who cannot read nodes to the diagnosis of the whole cluster', async () => {
     await cluster.stopNode('node-1');
     await cluster.stopNode('node-2');

@@ -123,6 +123,10 @@ describe('replicated volumes with damaged and full disks', () => {
     await lab.until(async () => expect(await lab.sh('kubectl get volumepools -o name')).not.toContain(primary));
     await lab.startPod('last');
     lab.client = (await lab.replicated('default/last')).primary;
+    await lab.sh('nestor server config unset deletedVolumeRetention');
+    await lab.startPod('deleted', 'replicated');
+    await lab.sh('kubectl delete pod/deleted pvc/deleted');
+    await lab.until(async () => expect(await lab.sh('nestor volume list')).toMatch(/^default\/deleted +deleted /m));
     await lab.sh('nestor logs --since 1m; nestor server backup');
     for (const host of lab.servers.hosts) await lab.servers.reinstall(host);
     await lab.sh(
@@ -135,6 +139,9 @@ describe('replicated volumes with damaged and full disks', () => {
     );
     await lab.sh(`kubectl delete node -l kubernetes.io/hostname!=${lab.client}`);
     expect(await lab.until(() => lab.inPod('last', 'cat /data/note'))).toBe('second');
+    // The backup has no data of the deleted claim, so the restored cluster must not miss it.
+    expect(await lab.sh('nestor status 2>&1 || true')).not.toContain('default/deleted');
+    await lab.sh('nestor server config set deletedVolumeRetention=0');
   });
 
   it('removes empty pools when the setting is unset', async () => {

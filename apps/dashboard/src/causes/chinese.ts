@@ -778,11 +778,11 @@ export const chinese: Catalogue = {
     },
     'container-crashes': {
       summary: '容器“{container}”崩溃，退出码为 {exitCode}。',
-      nextStep: '请查看其日志：{command}',
+      nextStep: '请解决其日志指出的问题。',
     },
     'init-container-fails': {
       summary: 'Init 容器“{container}”失败，退出码为 {exitCode}，因此 Pod 无法启动。',
-      nextStep: '请查看其日志：{command}',
+      nextStep: '请解决其日志指出的问题。',
     },
     'container-exits': {
       summary: '容器“{container}”以退出码 0 结束，并被反复重启。',
@@ -798,7 +798,7 @@ export const chinese: Catalogue = {
     },
     'readiness-probe-fails': {
       summary: '容器“{container}”正在运行，但就绪探针失败，因此不会收到请求。',
-      nextStep: '请检查 readinessProbe 的端口和路径，并查看日志：{command}',
+      nextStep: '请检查 readinessProbe 请求或运行的内容，以及日志。',
     },
     'host-unresolved': {
       summary: '容器“{container}”无法解析主机“{host}”。',
@@ -842,7 +842,7 @@ export const chinese: Catalogue = {
     },
     'init-container-stuck': {
       summary: 'Init 容器“{container}”一直未结束，因此 Pod 无法启动。',
-      nextStep: '请查看它在等待什么：{command}',
+      nextStep: '请在其日志中查看它在等待什么。',
     },
     'readiness-gate-unmet': {
       summary: 'Pod 因就绪门控 {gate} 而未就绪。',
@@ -895,7 +895,7 @@ export const chinese: Catalogue = {
     },
     'job-failed': {
       summary: 'Job 已失败：{reason}。',
-      nextStep: '请使用 restartPolicy: Never 重新运行，这样会保留失败的 Pod 及其日志。',
+      nextStep: '请重新运行，并查看其 Pod 的日志。只有 restartPolicy: Never 会保留失败的 Pod。',
     },
     'job-sidecar-running': {
       summary: 'Job 无法结束：其工作已完成，但容器“{container}”仍在运行。',

@@ -38,6 +38,9 @@ export function describeCluster(status: ClusterStatus, reader?: Reader): string 
       ]),
   ];
   const names = [...new Set(reports.flatMap(({ processes }) => processes.map(({ name }) => name)))];
+  // A process can pass its own check for some time after the store has lost its leader.
+  const hasNoStore = status.causes?.some(({ id }) => id === 'store-majority-lost' || id === 'store-no-leader');
+  const working = hasNoStore ? 'running' : 'ready';
   const components = names.map((name) => [
     name,
     ...servers.map((server) => {
@@ -45,7 +48,7 @@ export function describeCluster(status: ClusterStatus, reader?: Reader): string 
       const found = server.processes.find((one) => one.name === name);
       if (found === undefined) return '-';
       const restarts = found.restarts === 0 ? '' : ` (restarts: ${found.restarts})`;
-      return `${found.problem === undefined ? 'ready' : 'not ready'}${restarts}`;
+      return `${found.problem === undefined ? working : 'not ready'}${restarts}`;
     }),
   ]);
   const riskLines = risks.map((risk) => formatProblemLine(risk));

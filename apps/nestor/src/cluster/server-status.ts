@@ -2,7 +2,7 @@ import { withQuery } from '#client';
 import { type AdministratorOptions, asAdministrator, readCredentials, serverDirectory } from '#cluster';
 import { type ClusterProblems, formatProblemLine, formatProblems, problemsPath } from '#diagnosis';
 import { countOf, hasReason, terminalText, UserError } from '#machinery';
-import { NoServersError, type ServersClient, ServersForbiddenError } from '#servers-api/client';
+import { type ServersClient, ServersRefusalError } from '#servers-api/client';
 import { type OutputOptions, printJson } from '#terminal';
 import { clusterStatus, type ClusterStatus } from '../../../server';
 import { findReader } from '../options/reader';
@@ -30,18 +30,23 @@ async function askCluster(servers: ServersClient, options: AdministratorOptions)
   try {
     return (await servers.list<{ status: ClusterStatus }>('servers')).status;
   } catch (error) {
-    // Every cluster lists its problems, also for the members of a team.
-    if (!(error instanceof NoServersError || error instanceof ServersForbiddenError)) throw error;
-    const path = withQuery(problemsPath, { namespaces: (await readCredentials(options)).namespace ?? 'default' });
-    const { problems: causes, isPartial } = await asAdministrator(options, async (client) => {
-      const response = await client.raw({ method: 'GET', path }).catch((failure: unknown) => {
-        // Upstream Kubernetes, and older versions.
-        throw hasReason(failure, 'NotFound') ? error : failure;
-      });
-      return response as unknown as ClusterProblems;
+    if (!(error instanceof ServersRefusalError)) throw error;
+    // A gateway lists problems also without servers, for the members of a team, and while its supervisor hangs.
+    const { problems: causes, isPartial } = await readProblems(options).catch((failure: unknown) => {
+      // Upstream Kubernetes, and older versions.
+      throw hasReason(failure, 'NotFound') ? error : failure;
     });
-    const notes = isPartial ? [partialNote] : [];
+    const isExplained = causes.length > 0 || error.code === 403 || error.code === 404;
+    if (!isExplained) throw error;
     const problems = causes.map((problem) => formatProblemLine(problem));
+    const notes = isPartial ? [partialNote] : [];
     return { healthy: causes.length === 0, causes, problems, notes, servers: [], nodes: [] };
   }
+}
+
+async function readProblems(options: AdministratorOptions): Promise<ClusterProblems> {
+  const { namespace = 'default' } = await readCredentials(options);
+  const path = withQuery(problemsPath, { namespaces: namespace });
+  const response: unknown = await asAdministrator(options, (client) => client.raw({ method: 'GET', path }));
+  return response as ClusterProblems;
 }

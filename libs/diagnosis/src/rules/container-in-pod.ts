@@ -32,7 +32,8 @@ export function containerEvents(view: ClusterView, { pod, container }: Container
     .filter(({ involvedObject: { fieldPath } }) => !fieldPath || fieldPath.includes(`{${container.name}}`));
 }
 
-export function logCommand({ pod, container, status }: ContainerInPod): string {
-  const previous = status.state?.running && status.restartCount > 0 ? ' --previous' : '';
-  return `kubectl logs -n ${namespaceOf(pod)} ${nameOf(pod)} -c ${container.name}${previous}`;
+/** The parameters of the step that reads the container's log. A container that runs again has its failure in the previous log. */
+export function logParams({ pod, status }: ContainerInPod): { namespace: string; pod?: string; restartedPod?: string } {
+  const hasRestarted = status.state?.running !== undefined && status.restartCount > 0;
+  return { namespace: namespaceOf(pod), ...(hasRestarted ? { restartedPod: nameOf(pod) } : { pod: nameOf(pod) }) };
 }

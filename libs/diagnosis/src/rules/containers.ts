@@ -1,7 +1,7 @@
 import { type ClusterView } from '../cluster-view';
 import { type Context, problem, quote, type RuleResult } from '../finding';
 import { wordsOf } from '../settings';
-import { type ContainerInPod, logCommand } from './container-in-pod';
+import { type ContainerInPod, logParams } from './container-in-pod';
 import { behindProbeFailure, startProblem, type Termination, terminationProblem } from './crashes';
 import { loggedDependencyProblem } from './dependencies';
 import { imageProblem } from './images';
@@ -111,11 +111,7 @@ function initProblem(context: Context, subject: ContainerInPod, lines: readonly 
   const { container, status, field } = subject;
   const since = status.state?.running?.startedAt;
   if (!view.isOlderThan(since, initWaitSeconds)) return undefined;
-  const stuck = problem(
-    'init-container-stuck',
-    { container: container.name, command: logCommand(subject) },
-    { field, since },
-  );
+  const stuck = problem('init-container-stuck', { container: container.name, ...logParams(subject) }, { field, since });
   const isOverdue = view.isOlderThan(since, initBudgetSeconds(subject, lines));
   const logged = isOverdue
     ? (problemInLog(view, lastWords(lines), subject)?.found ?? missingJobProblem(view, subject, lines))

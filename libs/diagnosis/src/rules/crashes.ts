@@ -5,7 +5,7 @@ import { type ClusterView } from '../cluster-view';
 import { type Context, problem, quote, type RuleResult } from '../finding';
 import { networkFailureIn } from '../network-failures';
 import { wordsOf } from '../settings';
-import { type ContainerInPod, containerEvents, logCommand } from './container-in-pod';
+import { type ContainerInPod, containerEvents, logParams } from './container-in-pod';
 import { loggedDependencyProblem } from './dependencies';
 import {
   decisiveLine,
@@ -106,7 +106,7 @@ function exitProblem(subject: ContainerInPod, exitCode: number): RuleResult {
   if (exitCode === 126) return problem('command-not-executable', { container }, { field: [...field, 'command'] });
   return problem(
     isInit ? 'init-container-fails' : 'container-crashes',
-    { container, exitCode, command: logCommand(subject) },
+    { container, exitCode, ...logParams(subject) },
     { field },
   );
 }

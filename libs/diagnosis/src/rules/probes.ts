@@ -8,7 +8,7 @@ import { type Exchange, exchangeWith, listensOn, socketEvidence, socketsOf } fro
 import { configuredPorts, mentionsPort, webPorts } from '../ports';
 import { mountedFiles, variablesOf } from '../settings';
 import { type Container, containersOf, type Workload } from '../workloads';
-import { containerEvents, type ContainerInPod, logCommand } from './container-in-pod';
+import { containerEvents, type ContainerInPod, logParams } from './container-in-pod';
 
 const probeNames = ['startupProbe', 'livenessProbe', 'readinessProbe'] as const;
 type ProbeName = (typeof probeNames)[number];
@@ -241,7 +241,7 @@ export function readinessProblem(view: ClusterView, subject: ContainerInPod): Ru
     if (certainMistakes.has(starting.id)) return { ...starting, severity: 'warning' };
   }
   if (status.ready || status.started === false || container.readinessProbe === undefined) return undefined;
-  const general = problem('readiness-probe-fails', { container: container.name, command: logCommand(subject) });
+  const general = problem('readiness-probe-fails', { container: container.name, ...logParams(subject) });
   const failure = failureOf(view, subject, 'readinessProbe', general);
   if (certainMistakes.has(failure.id)) return failure;
   // The readiness probe begins when the startup probe has succeeded, and the status does not say when that was.

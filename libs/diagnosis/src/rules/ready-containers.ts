@@ -2,7 +2,7 @@ import { configuredAddresses } from '../addresses';
 import { type ProblemId } from '../problem';
 import { type Context, problem, type RuleResult } from '../finding';
 import { linesSinceSuccess, networkFailureIn } from '../network-failures';
-import { type ContainerInPod, logCommand } from './container-in-pod';
+import { type ContainerInPod, logParams } from './container-in-pod';
 import { loggedDependencyProblem } from './dependencies';
 import { lastWords, logEvidence, type LoggedProblem, problemInLog } from './log-lines';
 
@@ -65,7 +65,7 @@ export function readyContainerProblem(context: Context, subject: ContainerInPod)
   if (failure === undefined) return undefined;
   const isClear = failure.isLookup || clearFailure.test(failure.line);
   if (!isClear && failure.address === undefined) return undefined;
-  const params = { container: subject.container.name, exitCode: 0, command: logCommand(subject) };
+  const params = { container: subject.container.name, exitCode: 0, ...logParams(subject) };
   const found = loggedDependencyProblem(context, subject, lines, problem('container-crashes', params));
   // A program that only says that it waits for an address is stuck if a policy blocks that address.
   if (!isClear && found.object?.kind !== 'NetworkPolicy') return undefined;

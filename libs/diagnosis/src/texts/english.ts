@@ -853,11 +853,13 @@ export const englishCauses = {
   },
   'container-crashes': {
     summary: 'Container "{container}" crashes with exit code {exitCode}.',
-    nextStep: 'Read its log: {command}',
+    nextStep: 'Correct what its log names.',
+    steps: ['read-container-log', 'read-previous-log'],
   },
   'init-container-fails': {
     summary: 'Init container "{container}" fails with exit code {exitCode}, so the pod does not start.',
-    nextStep: 'Read its log: {command}',
+    nextStep: 'Correct what its log names.',
+    steps: ['read-container-log', 'read-previous-log'],
   },
   'container-exits': {
     summary: 'Container "{container}" exits with code 0, and is restarted again and again.',
@@ -873,7 +875,8 @@ export const englishCauses = {
   },
   'readiness-probe-fails': {
     summary: 'Container "{container}" runs, but its readiness probe fails, so it gets no requests.',
-    nextStep: 'Check the port and path of readinessProbe, and the log: {command}',
+    nextStep: 'Check what readinessProbe requests or runs, and what the log says.',
+    steps: ['read-container-log', 'read-previous-log'],
   },
   'host-unresolved': {
     summary: 'Container "{container}" cannot resolve the host "{host}".',
@@ -920,7 +923,8 @@ export const englishCauses = {
   },
   'init-container-stuck': {
     summary: 'Init container "{container}" does not finish, so the pod does not start.',
-    nextStep: 'See what it waits for: {command}',
+    nextStep: 'See in its log what it waits for.',
+    steps: ['read-container-log', 'read-previous-log'],
   },
   'readiness-gate-unmet': {
     summary: 'The pod is not ready because of its readiness gate {gate}.',
@@ -980,7 +984,7 @@ export const englishCauses = {
   },
   'job-failed': {
     summary: 'The Job has failed: {reason}.',
-    nextStep: 'Run it again with restartPolicy: Never, which keeps failed pods and their logs.',
+    nextStep: 'Run it again, and read the logs of its pods. Only restartPolicy: Never keeps failed pods.',
   },
   'job-sidecar-running': {
     summary: 'The Job does not finish: its work is done, but container "{container}" keeps running.',

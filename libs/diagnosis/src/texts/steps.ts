@@ -89,6 +89,20 @@ export const stepDefinitions = {
     needs: inNamespace('list', '', 'limitranges'),
     isInspection: true,
   },
+  'read-container-log': {
+    purpose: 'Read its log',
+    command: 'kubectl logs {pod} -n {namespace} -c {container}',
+    runsOn: 'api',
+    needs: inNamespace('get', '', 'pods', 'log'),
+    isInspection: true,
+  },
+  'read-previous-log': {
+    purpose: 'Read its log from before the restart',
+    command: 'kubectl logs {restartedPod} -n {namespace} -c {container} --previous',
+    runsOn: 'api',
+    needs: inNamespace('get', '', 'pods', 'log'),
+    isInspection: true,
+  },
   'list-pod-labels': {
     purpose: 'Show the labels of the pods',
     command: 'kubectl get pods -n {namespace} --show-labels',
@@ -185,7 +199,8 @@ export const stepDefinitions = {
     runsOn: 'server',
   },
   'recover-cluster': {
-    purpose: 'If the other servers are lost for good, go on with {survivor} alone',
+    purpose:
+      'If the other servers are lost for good, go on with {survivor} alone, without the changes and volumes that it lacks',
     command: 'nestor server recover',
     runsOn: '{survivor}',
   },

@@ -23,11 +23,15 @@ const alwaysAsking: readonly Action['type'][] = ['volumes/rollback', 'volumes/pr
 /** A server of version 0.3.0 refuses a dry run of these. */
 const formerlyWithoutPlan: readonly Action['type'][] = ['volumes/delete-snapshot', 'volumes/accept-loss'];
 
-/** The cluster does not serve the servers' API. */
-export class NoServersError extends UserError {}
-
-/** RBAC denies the request. */
-export class ServersForbiddenError extends UserError {}
+/** The gateway has responded with an error. With the code 404, the cluster does not serve the servers' API. */
+export class ServersRefusalError extends UserError {
+  constructor(
+    message: string,
+    readonly code: number | undefined,
+  ) {
+    super(message);
+  }
+}
 
 /** Calls the servers' API with the credentials of a kubeconfig. All methods fail with a UserError. */
 export class ServersClient {
@@ -159,11 +163,8 @@ export class ServersClient {
   private async unlessRefused(response: IncomingMessage): Promise<IncomingMessage> {
     if (response.statusCode === 200) return response;
     const message = this.forReader(messageOfResponse(await text(response)));
-    if (response.statusCode === 403) throw new ServersForbiddenError(message);
-    if (response.statusCode !== 404) throw new UserError(message);
-    throw new NoServersError(
-      `${this.access.server} is not a cluster of nestor server, or has an older version; run this command on one of its machines`,
-    );
+    const noServers = `${this.access.server} is not a cluster of nestor server, or has an older version; run this command on one of its machines`;
+    throw new ServersRefusalError(response.statusCode === 404 ? noServers : message, response.statusCode);
   }
 
   /** Makes the server's text safe for a terminal, and its commands work as printed. */

@@ -1,6 +1,6 @@
 import type { Problem, Step, StepId } from '#diagnosis';
 import type { VolumeRequest } from '../operations';
-import { listPath } from '../router/routes';
+import { listPath, objectPath } from '../router/routes';
 
 /** A change of one object. `resource` is written as kubectl does. */
 export interface ObjectChange {
@@ -28,6 +28,10 @@ const linkToList = (resource: string, query?: Record<string, string | undefined>
   path: listPath(resource, query),
 });
 
+function linkToLog(name = '', namespace?: string): StepAction {
+  return { type: 'link', path: objectPath({ resource: 'pods', namespace, name, tab: 'logs' }) };
+}
+
 function changeObject(change: ObjectChange['change'], resource: string, name = '', namespace?: string): StepAction {
   return { type: 'object', change, resource, name, namespace };
 }
@@ -53,6 +57,8 @@ const actions: Partial<Record<StepId, (params: Params) => StepAction | undefined
   'delete-node': ({ lostNode }) => changeObject('delete', 'nodes', lostNode),
 
   'describe-limit-ranges': ({ namespace }) => linkToList('limitranges', { namespace }),
+  'read-container-log': ({ pod, namespace }) => linkToLog(pod, namespace),
+  'read-previous-log': ({ restartedPod, namespace }) => linkToLog(restartedPod, namespace),
   'list-pod-labels': ({ namespace }) => linkToList('pods', { namespace }),
   'list-storage-classes': () => linkToList('storageclasses.storage.k8s.io'),
   'list-ingress-classes': () => linkToList('ingressclasses.networking.k8s.io'),

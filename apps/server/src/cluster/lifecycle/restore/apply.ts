@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { rm, rmdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { resources } from '#api';
+import { type ObjectClient } from '#client';
 import {
   asAdministrator,
   createDataDirectory,
@@ -17,11 +18,12 @@ import { readOptional, removeDirectory } from '#host';
 import { printDryRun, runPlan, unlessRefused } from '#plans';
 import { stagingOf } from '#snapshot';
 import { type Dialog, withInterruption } from '#terminal';
-import { volumePools } from '#volumes/replicated';
+import { replicatedVolumes, volumePools } from '#volumes/replicated';
 import { describeGaps } from '../../../backups/backup-catalog';
 import { backupAt, readKey, withLocation } from '../../../backups/open-location';
 import { inspectBackup, installBackup, stageBackup } from '../../../backups/stage-backup';
 import { checkedAddress } from '../../../machine/own-address';
+import { listReplicatedVolumes } from '../../../volumes/objects/list-objects';
 import { markSilent } from '../../membership/former-servers';
 import { restoredServerAnnotation } from '../../membership/protocol';
 import { write } from '../setup/join';
@@ -156,6 +158,7 @@ async function finish({ say, warn }: Dialog, directory: ServerDirectory, record:
     }
     for (const node of (await client.list(resources.nodes)).items)
       if (restore !== undefined && !joined.includes(node.metadata?.name ?? '')) await markSilent(client, node, restore);
+    if (restore !== undefined) await forgetRetainedVolumes(client, restore.time);
   });
   for (const gap of record.gaps) warn(`Note: the backup ${gap}.`);
   const command = await joinCommand(directory);
@@ -168,4 +171,20 @@ async function finish({ say, warn }: Dialog, directory: ServerDirectory, record:
     `The server ${record.name} is ready.\n${joins && advice}\n${workers.join('')}kubectl:  export KUBECONFIG=${directory.kubeconfig}`,
   );
   await rm(recordFile(directory));
+}
+
+/**
+ * A backup has only the data of volumes with a PersistentVolume. The objects of the others, such as those of deleted claims, would be
+ * reported as lost data for ever. Without its finalizer, an object's deletion deletes nothing on any disk.
+ */
+async function forgetRetainedVolumes(client: ObjectClient, restoredAt: string): Promise<void> {
+  const volumes = await listReplicatedVolumes(client, true);
+  if (volumes.length === 0) return;
+  const saved = new Set((await client.list(resources.persistentVolumes)).items.map(({ metadata }) => metadata?.name));
+  for (const { metadata } of volumes) {
+    if (saved.has(metadata.name) || Date.parse(metadata.creationTimestamp ?? '') >= Date.parse(restoredAt)) continue;
+    const key = { namespace: '', name: metadata.name };
+    await ignoring(client.patch(replicatedVolumes, key, 'merge', { metadata: { finalizers: null } }), 'NotFound');
+    await ignoring(client.delete(replicatedVolumes, key), 'NotFound');
+  }
 }
