@@ -3,6 +3,7 @@ export { purgeContainers } from './src/container/on-volume';
 export { serveContainer } from './src/container/serve-container';
 export { ClusterContext } from './src/contexts/cluster-context';
 export { readKubeconfigDocument } from './src/contexts/kubeconfig-files';
+export { type ClusterData, listDeletions, readClusterData } from './src/files/cluster-data';
 export { runOnClusterFiles } from './src/files/cluster-files';
 export { restoreCluster, saveCluster } from './src/files/cluster-snapshots';
 export { resumeRestore } from './src/files/pending-restore';

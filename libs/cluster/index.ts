@@ -141,7 +141,7 @@ export {
   trioMembers,
 } from './src/state/store-connection';
 export { StoreMembers } from './src/state/store-members';
-export { copyStore, countStoreKeys } from './src/state/store-migration';
+export { copyStore, countStoreKeys, planStoreCopy } from './src/state/store-migration';
 export { snapshotOfCluster, verifiedSnapshot } from './src/state/store-snapshot';
 export {
   type CommandResult,

@@ -1,6 +1,6 @@
 /** Shows, confirms and applies the plans of commands that can lose data. See README.md. */
 export { digestPlan } from './src/digest';
-export { formatList, formatPlan } from './src/format-plan';
+export { formatList } from './src/format-plan';
 export { type Deletion, type Plan, type Refusal, refuse, unlessRefused } from './src/plan';
 export {
   NotConfirmedError,

@@ -1,9 +1,10 @@
-/** @needs root */
+/** @needs root ip */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
+import { kubectlPath } from '../tools/kubernetes-clients';
 import { NestorCluster } from '../tools/nestor';
 import { onlyInLongRun } from '../tools/run-settings';
 
@@ -43,6 +44,26 @@ describe('a cluster whose writes are refused by what users have stored', () => {
     await eventually(async () => expect(await status()).toMatch(/^Cluster +ready/m));
     await eventually(() => cluster.kubectl('get', 'service/kubernetes'));
   });
+});
+
+describe('a cluster on a machine that has only loopback', () => {
+  const cluster = new NestorCluster({ runtime: 'fake' });
+  afterAll(() => cluster.purge());
+
+  it('serves its metrics API, and reports no problem', async () => {
+    const script = `ip link set lo up; trap '"$NESTOR" down' EXIT; "$NESTOR" up --detach --runtime fake
+      until "$KUBECTL" get --raw /apis/metrics.k8s.io/v1beta1/nodes; do sleep 1; done; "$NESTOR" why`;
+    const env = {
+      ...process.env,
+      NESTOR: join(__dirname, '../../bin/nestor'),
+      KUBECTL: await kubectlPath('v36'),
+      NESTOR_HOME: cluster.home,
+      KUBECONFIG: cluster.kubeconfig,
+      HOME: `${cluster.home}-user`,
+    };
+    const output = execFileSync('unshare', ['--net', 'sh', '-ec', script], { env, encoding: 'utf8', timeout: 90_000 });
+    expect(output).toMatch(/NodeMetricsList[^]*No problems found/);
+  }, 120_000);
 });
 
 function describeFullDisk(ha: boolean): void {

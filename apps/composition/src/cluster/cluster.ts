@@ -18,7 +18,7 @@ import { type ClusterOptions } from './cluster-options';
 import { DatabaseOnDemand } from './database-on-demand';
 import { hostLoopback } from './image-access';
 import { Launcher } from './launcher';
-import { anyAddress, chooseListenAddress, listeningOn, loopback } from './listen-address';
+import { anyAddress, chooseListenAddress, listeningOn, loopback, standInAddress } from './listen-address';
 import { OptionalComponents } from './optional-components';
 import { followReadiness, surplusNodeNotes, waitUntilReady } from './readiness';
 import { chooseRuntime, type RuntimeChoice } from './runtime-choice';
@@ -106,7 +106,9 @@ class Composition {
     const { launcher, nodeNames, hostIp, notes } = this;
     const identity = await state.identity(nodeNames.length, config.options);
     const plan = checkedPlan(identity, config.options);
-    launcher.supply({ ...networkSettings(plan), ADVERTISE_ADDRESS: hostIp });
+    // An EndpointSlice may not have a loopback address, so on a machine without a network the gateway maps another one to it.
+    const advertised = hostIp === loopback ? standInAddress : hostIp;
+    launcher.supply({ ...networkSettings(plan), ADVERTISE_ADDRESS: advertised });
     this.noteMissingAddresses(plan);
 
     progress('loading keys and state');
@@ -139,10 +141,9 @@ class Composition {
     const listenAddress = chooseListenAddress(this.options, hasRealPods);
     // Without a network namespace around them, the servers of nodes, metrics and logs are on the user's machine, too.
     const isLoopbackOnly = relay === undefined && listenAddress === loopback;
-    const internalServers = isLoopbackOnly
-      ? { LISTEN_ADDRESS: { host: loopback, port: 0 }, LOOPBACK_ALIAS: hostIp }
-      : undefined;
-    launcher.supply({ LISTEN_HOST: listenAddress, ...internalServers });
+    const internalServers = isLoopbackOnly ? { LISTEN_ADDRESS: { host: loopback, port: 0 } } : undefined;
+    const alias = isLoopbackOnly || advertised !== hostIp ? { LOOPBACK_ALIAS: advertised } : undefined;
+    launcher.supply({ LISTEN_HOST: listenAddress, ...internalServers, ...alias });
     const bus = await this.startBus();
     const server = await this.startApi(pki, bus, listenAddress);
 

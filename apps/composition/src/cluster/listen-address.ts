@@ -4,6 +4,8 @@ import { type ClusterOptions } from './cluster-options';
 
 export const anyAddress = '0.0.0.0';
 export const loopback = '127.0.0.1';
+/** What Nestor's own APIs advertise on a machine that has only loopback. It is reserved for documentation, so no network has it. */
+export const standInAddress = '192.0.2.1';
 
 /**
  * The address of the user's machine on which the cluster opens its ports.

@@ -24,6 +24,10 @@ export const chineseClusterProblems = {
     summary: '该 NATS 代理没有响应。{total} 个中有 {responding} 个正常，集群至少需要一个。',
     nextStep: '请重新启动它；如果无法保持运行，请查看其日志。',
   },
+  'local-store-member-down': {
+    summary: '该存储成员没有响应。{total} 个中有 {responding} 个正常，API 需要多数成员。',
+    nextStep: '已退出的成员会自行重启。如果它无响应，请停止集群后再启动；Pod 会继续运行。其日志位于 {logFile}。',
+  },
   'store-member-down': {
     summary: '该存储成员没有响应。{total} 个中有 {responding} 个正常，API 需要多数成员。',
     nextStep: '请重新启动它；如果无法保持运行，请查看其日志。',
@@ -38,7 +42,8 @@ export const chineseClusterProblems = {
   },
   'store-full': {
     summary: '存储已达到配额，拒绝写入。',
-    nextStep: '请调高其设置 STORE_QUOTA_BYTES。存储也保存在内存中，因此会需要更多内存。',
+    nextStep:
+      '请调高其设置 STORE_QUOTA_BYTES。存储也保存在内存中，因此会需要更多内存。删除对象并在其历史压缩后，问题也会消失。',
   },
   'store-nearly-full': {
     summary: '存储已用 {size}，达到配额 {quota} 后将拒绝写入。',

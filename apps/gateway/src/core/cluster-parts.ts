@@ -4,7 +4,12 @@ import { type ConnectTls } from '#store';
 /** What a gateway knows about the other parts of its cluster, so that it notices when one is missing. It is not used on servers. */
 export interface ClusterParts {
   /** The members of a store in other processes. Called for each check, since certificates are renewed. */
-  readonly storeMembers?: () => { readonly endpoints: readonly string[]; readonly tls?: ConnectTls | undefined };
+  readonly storeMembers?: () => {
+    readonly endpoints: readonly string[];
+    readonly tls?: ConnectTls | undefined;
+    /** Set if the members are child processes of `nestor up`. */
+    readonly logFile?: string;
+  };
   /** The URLs of the NATS servers. */
   readonly brokers?: readonly string[];
   /** The URLs of all gateways. They have certificates of the store's CA. */

@@ -15,7 +15,7 @@ import {
 import { systemClock, UserError } from '#machinery';
 import { type Plan, type PlanFlags, runPlan } from '#plans';
 import { terminalDialog } from '#terminal';
-import { type ClusterData, listDeletions, readClusterData } from './cluster-data';
+import { type ClusterData, listDeletions, readClusterData } from '../../../local';
 
 interface DownOptions extends PlanFlags {
   readonly dataDir: string;

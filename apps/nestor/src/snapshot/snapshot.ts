@@ -14,8 +14,7 @@ import {
   snapshotsDirectory,
 } from '#snapshot';
 import { alignColumns, type OutputOptions, printJson, terminalDialog } from '#terminal';
-import { restoreCluster, saveCluster } from '../../../local';
-import { listDeletions, readClusterData } from '../cluster/cluster-data';
+import { listDeletions, readClusterData, restoreCluster, saveCluster } from '../../../local';
 import { stopCluster } from '../cluster/down';
 
 interface RestoreOptions {

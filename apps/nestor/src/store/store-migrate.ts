@@ -2,12 +2,13 @@ import {
   copyStore,
   countStoreKeys,
   findStore,
+  planStoreCopy,
   readTls,
   type StoreAddress,
   type StoreConnectionOptions,
 } from '#cluster';
-import { countOf, UserError } from '#machinery';
-import { type Plan, type PlanFlags, type Refusal, refuse, runPlan } from '#plans';
+import { UserError } from '#machinery';
+import { type PlanFlags, runPlan } from '#plans';
 import { terminalDialog } from '#terminal';
 
 interface MigrateCommandOptions extends StoreConnectionOptions, PlanFlags {
@@ -32,30 +33,17 @@ export async function migrate(options: MigrateCommandOptions): Promise<void> {
   if (endpoints.some((endpoint) => source.endpoints.includes(endpoint))) {
     throw new UserError('--to names the source store; give another one');
   }
-  await runPlan(terminalDialog, options, {
+  const migration = await runPlan(terminalDialog, options, {
     collect: () => countStoreKeys(target),
-    plan: (targetKeys): Plan | Refusal => {
-      const lines = [`This copies all keys of ${source.endpoints.join(',')} to ${endpoints.join(',')}.`];
-      const plan = { kind: 'migrate-store', lines, keeps: ['the source'] };
-      if (targetKeys === 0) return plan;
-      if (!options.overwrite)
-        return refuse('target-has-keys', `the target has ${targetKeys} keys already; to replace them, add --overwrite`);
-      const what = `of the target's ${countOf(targetKeys, 'key')}, each one that the source has too`;
-      return { ...plan, deletes: [{ what }], question: 'Overwrite these keys?' };
-    },
-    apply: (_, targetKeys) => copyAndReport(source, target, targetKeys > 0),
+    plan: (targetKeys) => planStoreCopy({ source, target, targetKeys, overwrite: options.overwrite }),
+    apply: (_, targetKeys) => copyStore(source, target, { mayHaveKeys: targetKeys > 0, say: console.error }),
     isQuiet: true,
   });
-}
-
-async function copyAndReport(source: StoreAddress, target: StoreAddress, mayHaveKeys: boolean): Promise<void> {
-  const { keys, leased, fromRevision, toRevision } = await copyStore(source, target, {
-    mayHaveKeys,
-    say: console.error,
-  });
+  if (migration === undefined) return;
+  const { keys, leased, fromRevision, toRevision } = migration;
   console.log(`Moved ${keys} keys: the source is at revision ${fromRevision}, the target at ${toRevision}.`);
   if (leased > 0) console.log(`${leased} of them had a lease. In the target they have none, and do not expire.`);
-  console.log(`Start the gateways with STORE_ENDPOINTS=${target.endpoints.join(',')}`);
+  console.log(`Start the gateways with STORE_ENDPOINTS=${endpoints.join(',')}`);
 }
 
 /** Accepts `etcd://` as an alias of `http://`. Servers with TLS need `https://`. */

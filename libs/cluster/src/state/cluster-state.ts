@@ -17,7 +17,7 @@ import { type NetworkOptions } from '../network/network-plan';
 export interface OpenedStore {
   readonly store: KeyValueStore;
   /** Set if the members run in other processes. It returns the current certificate. */
-  readonly members?: () => Pick<ConnectStoreOptions, 'endpoints' | 'tls'>;
+  readonly members?: () => Pick<ConnectStoreOptions, 'endpoints' | 'tls'> & { readonly logFile: string };
   close(): Promise<void>;
 }
 

@@ -92,6 +92,7 @@ async function openStoreMembers(
     members.start();
     const describeMembers: OpenedStore['members'] = () => ({
       endpoints: members.endpoints,
+      logFile: join(directory.members, 'log'),
       tls: { caPem: pki.ca.certificatePem, ...pki.certificates['store-client'] },
     });
     store = await connectStore({ ...describeMembers(), clock, random: Math.random, logger });

@@ -1,7 +1,26 @@
-import { systemClock } from '#machinery';
+import { countOf, systemClock } from '#machinery';
+import { type Plan, type Refusal, refuse } from '#plans';
 import { connectStore, type KeyValueStore, migrateStore } from '#store';
 import { silentLogger } from '#telemetry';
 import { type StoreAddress, toUserError } from './store-connection';
+
+interface StoreCopyFacts {
+  readonly source: StoreAddress;
+  readonly target: StoreAddress;
+  /** How many keys the target has already. */
+  readonly targetKeys: number;
+  readonly overwrite: boolean;
+}
+
+export function planStoreCopy({ source, target, targetKeys, overwrite }: StoreCopyFacts): Plan | Refusal {
+  const lines = [`This copies all keys of ${source.endpoints.join(',')} to ${target.endpoints.join(',')}.`];
+  const plan = { kind: 'migrate-store', lines, keeps: ['the source'] };
+  if (targetKeys === 0) return plan;
+  const keys = countOf(targetKeys, 'key');
+  if (!overwrite) return refuse('target-has-keys', `the target has ${keys} already; to replace them, add --overwrite`);
+  const deletes = [{ what: `of the target's ${keys}, each one that the source has too` }];
+  return { ...plan, deletes, question: 'Overwrite these keys?' };
+}
 
 /** Copies all keys to another store or an etcd cluster. Nothing may write to the source meanwhile. */
 export async function copyStore(

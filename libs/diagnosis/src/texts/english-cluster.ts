@@ -33,6 +33,12 @@ export const englishClusterProblems = {
     nextStep: 'Start it again, and read its log if it does not stay up.',
     steps: ['restart-service'],
   },
+  'local-store-member-down': {
+    summary:
+      'The member of the store does not respond. {responding} of {total} members do, and the API needs a majority.',
+    nextStep:
+      'A member that has exited starts again by itself. If it hangs, stop the cluster and start it again; pods keep running. Its log is {logFile}.',
+  },
   'store-member-down': {
     summary:
       'The member of the store does not respond. {responding} of {total} members do, and the API needs a majority.',
@@ -53,7 +59,8 @@ export const englishClusterProblems = {
   },
   'store-full': {
     summary: 'The store has reached its quota, and refuses writes.',
-    nextStep: 'Raise its setting STORE_QUOTA_BYTES. The store is kept in memory too, so it then needs more of that.',
+    nextStep:
+      'Raise its setting STORE_QUOTA_BYTES. The store is kept in memory too, so it then needs more of that. Deleting objects also ends the problem, once their history is compacted.',
     steps: ['raise-store-quota'],
   },
   'store-nearly-full': {

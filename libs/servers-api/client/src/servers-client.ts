@@ -3,11 +3,11 @@ import { request } from 'node:https';
 import { json, text } from 'node:stream/consumers';
 import { type ClusterAccess, streamOptionsOf } from '#client';
 import { messageOfResponse } from '#client/streams';
+import { formatCommand } from '#diagnosis';
 import { streamLines } from '#host';
 import { errorMessage, scaleTimeout, terminalText, UserError } from '#machinery';
 import { type PlanDialog, type PlanFlags, runPlan, willAsk } from '#plans';
 import { type Action, actionOptions, type Progress, serversApi } from '#servers-api';
-import { shellWord } from '#terminal';
 
 type Output = Record<'say' | 'warn', (text: string) => void>;
 
@@ -171,7 +171,7 @@ export class ServersClient {
   private forReader(message: string): string {
     const flags = (['kubeconfig', 'context'] as const).flatMap((name) => {
       const value = this.selection[name];
-      return value === undefined ? [] : ` --${name} ${shellWord(value)}`;
+      return value === undefined ? [] : ` ${formatCommand([`--${name}`, value])}`;
     });
     const lines = message.split('\n').map(terminalText).join('\n');
     return lines.replaceAll(remoteCommand, (command) => command + flags.join(''));

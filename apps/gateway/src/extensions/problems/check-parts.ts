@@ -31,15 +31,16 @@ export async function checkParts(context: CheckContext): Promise<Problem[]> {
   const problems = ofReplicas.flat();
   if (storeErrors.some((error) => error.includes('alarm:NOSPACE')))
     problems.unshift(createProblem('store-full', componentRef('store'), {}));
-  // Without the store or the bus no component can renew its Lease, and that says nothing about the component.
+  // Without the store or the bus no component can write or renew its Lease, and that says nothing about the component.
   const hasOutage = problems.some(({ severity }) => severity === 'critical');
   const ofObjects = hasOutage ? [] : await checkObjects(context).catch(describeUnreadApi);
-  return [...problems, ...(parts.listOwnProblems?.() ?? []), ...ofObjects];
+  const own = (parts.listOwnProblems?.() ?? []).filter(({ id }) => !hasOutage || id !== 'component-writes-refused');
+  return [...problems, ...own, ...ofObjects];
 }
 
 /** @param needed with fewer replicas than this, their problems are critical */
 async function checkReplicas(
-  { isCompose }: ClusterParts,
+  { isCompose, storeMembers }: ClusterParts,
   id: 'store-member-down' | 'broker-down' | 'gateway-down',
   addresses: readonly string[],
   needed: number,
@@ -50,13 +51,14 @@ async function checkReplicas(
   const responding = failures.filter((failure) => failure === undefined).length;
   return urls.flatMap(({ host, hostname }, index) => {
     if (failures[index] === undefined) return [];
+    const counts = { responding, total: urls.length };
+    const severity = responding < needed ? 'critical' : 'warning';
+    const details = { severity, evidence: quote('error', failures[index]) } as const;
+    const logFile = id === 'store-member-down' ? storeMembers?.().logFile : undefined;
+    if (logFile !== undefined)
+      return createProblem('local-store-member-down', componentRef(`store-${index}`), { ...counts, logFile }, details);
     const service = isCompose ? hostname : undefined;
-    return createProblem(
-      id,
-      componentRef(service ?? host),
-      { responding, total: urls.length, service },
-      { severity: responding < needed ? 'critical' : 'warning', evidence: quote('error', failures[index]) },
-    );
+    return createProblem(id, componentRef(service ?? host), { ...counts, service }, details);
   });
 }
 

@@ -1,4 +1,4 @@
-import { type DataDirectory, describeVolumes, storedVolumes } from '#cluster';
+import { type DataDirectory, describeVolumes, recordedClaim, someOf, storedVolumes } from '#cluster';
 import { readOptional } from '#host';
 import { type Deletion } from '#plans';
 
@@ -23,7 +23,9 @@ export async function readClusterData({ clusterFile, nodes }: DataDirectory): Pr
 export function listDeletions({ identity, volumes }: ClusterData): Deletion[] {
   if (identity === undefined && volumes.length === 0) return [];
   const wayBack = 'nestor snapshot restore, if nestor snapshot save has saved it';
-  const named = volumes.length === 0 ? '' : `: ${describeVolumes(volumes)}`;
+  const claims = volumes.flatMap((path) => recordedClaim(path) ?? []);
+  const ofClaims = claims.length === 0 ? '' : `, of the claims ${someOf(claims)}`;
+  const named = volumes.length === 0 ? '' : `${ofClaims}: ${describeVolumes(volumes)}`;
   return [
     { what: "the cluster's objects, keys and settings", wayBack },
     { what: `the data of all its local volumes${named}`, wayBack },
