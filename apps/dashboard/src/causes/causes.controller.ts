@@ -21,6 +21,8 @@ type Parameters = Readonly<Record<string, unknown>>;
 type Workloads = Pick<Diagnosis, 'causes' | 'unread' | 'refreshAfterMs'>;
 
 const MAX_CAUSES = 100;
+/** The diagnosis of a large cluster is reused for longer, but a machine that has failed must appear soon. */
+const MAX_REFRESH_MS = 15_000;
 const catalogues = new Map([
   ['en', english],
   ['zh', chinese],
@@ -63,7 +65,8 @@ export class CausesController {
     const [ofCluster, { causes, unread, ...rest }] = await Promise.all([reading, diagnosing.catch(reportFailure)]);
     const found = mergeRelevantProblems(ofCluster.problems, causes.filter(isRelevant), isRelevant);
     const items = found.slice(0, MAX_CAUSES).map((cause) => listCause(cause, catalogue));
-    return { ...rest, items, count: found.length, unread: [...unread, ...ofCluster.unread] };
+    const refreshAfterMs = Math.min(rest.refreshAfterMs, MAX_REFRESH_MS);
+    return { ...rest, refreshAfterMs, items, count: found.length, unread: [...unread, ...ofCluster.unread] };
   }
 }
 

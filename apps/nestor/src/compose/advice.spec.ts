@@ -21,6 +21,11 @@ it('gives kubectl only the cluster, and leaves a command that is only mentioned'
   );
 });
 
+it("adds the cluster to a problem's step, and not to its evidence", () => {
+  const text = '  log:     run: kubectl logs\n  step:    Read its log: kubectl logs web -n shop';
+  expect(completeAdvice(text, { ...plain, context: 'ann' })).toBe(text.replace('logs web', '--context ann logs web'));
+});
+
 it("advises the context's namespace only if it differs and the user has named none", () => {
   const refusal = 'cannot list resource "secrets" in the namespace "store"';
   expect(adviseOnRole(refusal, plain, 'shop')).toMatch(/add --namespace shop$/);

@@ -13,7 +13,7 @@ export function completeAdvice(message: string, options: ClusterOptions): string
   return message
     .replaceAll(advisedCommand, (command) => command + project + (cluster || directory))
     .replaceAll(/\bnestor volume [a-z-]+ [\w./-]+/g, (command) => command + (cluster || directory))
-    .replaceAll(/\bkubectl(?= -n )/g, (command) => command + cluster);
+    .replaceAll(/\bkubectl(?= -n )|(?<=^ +step: .*: )kubectl\b/gm, (command) => command + cluster);
 }
 
 /** Prints `advice` if a signal ends the command. */
