@@ -666,3 +666,14 @@ it('names the claim that has stopped a pod to a user who cannot read nodes', () 
     { id: 'claim-beyond-size', severity: 'critical', affected: [{ name: 'web' }] },
   ]);
 });
+
+it.each([
+  [60, []],
+  [700, ['selector-matches-nothing']],
+])("judges a Compose project's Service without a workload after %d s", (seconds, expected) => {
+  const labels = { 'compose.nestor.dev/project': 'shop' };
+  const creationTimestamp = new Date(now - seconds * 1000).toISOString();
+  const metadata = { namespace: 'shop', name: 'web', labels, creationTimestamp };
+  const service = { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: { app: 'web' } } };
+  expect(diagnose({ objects: [service], listed: neededResources, now }).map(({ id }) => id)).toEqual(expected);
+});

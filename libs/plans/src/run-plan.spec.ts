@@ -69,6 +69,11 @@ it('shows the new plan, and applies nothing, if the plan has changed during the 
   expect(applied).toEqual([]);
 });
 
+it('explains a change that the text of the plan does not show', async () => {
+  await expect(run([plan, { ...plan, reliesOn: { uid: 'second' } }], {}, terminal)).rejects.toThrow(PlanChangedError);
+  expect(said.at(-2)).toContain('replaced or changed meanwhile, under the same name');
+});
+
 it('applies nothing if the facts after the question refuse the command', async () => {
   await expect(run([plan, refuse('in-use', 'it is in use')], {}, terminal)).rejects.toThrow('it is in use');
   expect(applied).toEqual([]);

@@ -80,6 +80,8 @@ export async function runPlan<Facts, Outcome extends Plan | Refusal, Result>(
   // The question may have been open for hours.
   const currentFacts = await command.collect();
   const currentPlan = unlessRefused(command.plan(currentFacts));
+  if (digestPlan(currentPlan) !== digestPlan(shown) && formatPlan(currentPlan) === formatPlan(shown))
+    dialog.say('Something that the plan names has been replaced or changed meanwhile, under the same name.');
   requireSamePlan(dialog, digestPlan(shown), currentPlan);
   return command.apply(currentPlan, currentFacts);
 }

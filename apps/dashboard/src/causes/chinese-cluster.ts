@@ -65,6 +65,10 @@ export const chineseClusterProblems = {
     summary: '该服务器没有响应，因此其状态未知。',
     nextStep: '请开启该机器或恢复其网络。如果其地址已变更，请参阅运维手册中的“A server has a new address”。',
   },
+  'server-restarting': {
+    summary: '该服务器没有响应，此时升级或设置变更正在重启各服务器。',
+    nextStep: '请等待。如果该服务器未恢复，该命令会失败。',
+  },
   'process-starting': {
     summary: '进程 {process} 正在启动。',
     nextStep: '请等待。如果两分钟内仍未就绪，它将被视为故障。',

@@ -1,4 +1,4 @@
-import { readKnownServers, storeAddressOf, toUserError } from '#cluster';
+import { readKnownServers, type ServerAddress, storeAddressOf, toUserError } from '#cluster';
 import { delay, scaleTimeout, systemClock, UserError } from '#machinery';
 import { holdHostMutex } from '#process';
 import { connectStore, type KeyValueStore, StoreError } from '#store';
@@ -27,8 +27,12 @@ export async function lockHolder(
 }
 
 /** `lockHolder` for a caller without a connection to the store. */
-export async function readLockHolder(server: LocalServer, activity: string): Promise<string | undefined> {
-  const store = await connectToMembers(server);
+export async function readLockHolder(
+  server: LocalServer,
+  activity: string,
+  members: readonly ServerAddress[],
+): Promise<string | undefined> {
+  const store = await connectToMembers(server, members);
   try {
     return await lockHolder(store, server, activity);
   } finally {
@@ -36,8 +40,8 @@ export async function readLockHolder(server: LocalServer, activity: string): Pro
   }
 }
 
-function connectToMembers({ directory, self }: LocalServer): Promise<KeyValueStore> {
-  const address = storeAddressOf(directory, readKnownServers(directory, self));
+function connectToMembers({ directory }: LocalServer, members: readonly ServerAddress[]): Promise<KeyValueStore> {
+  const address = storeAddressOf(directory, members);
   return connectStore({ ...address, clock: systemClock, random: Math.random, logger: silentLogger() });
 }
 
@@ -52,9 +56,9 @@ export async function withClusterLock<T>(
   activity: string,
   work: (store: KeyValueStore, lost: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  const { self } = server;
+  const { directory, self } = server;
   const key = storeKeyOf(server, `locks/${activity}`);
-  const store = await connectToMembers(server);
+  const store = await connectToMembers(server, readKnownServers(directory, self));
   const ended = new AbortController();
   const mutex = await holdHostMutex(key);
   try {

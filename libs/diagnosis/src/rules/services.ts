@@ -20,6 +20,8 @@ import { accountsWith } from './rbac';
 
 /** Clouds need a few minutes for a load balancer. */
 const loadBalancerSeconds = 300;
+/** `nestor compose up` creates all Services at once, and each workload only when its dependencies run. It waits this long for them. */
+const composeUpSeconds = 600;
 
 /** Undefined if EndpointSlices cannot be read, or if the Service needs none. */
 export function hasReadyEndpoints(view: ClusterView, service: Of<'Service'>): boolean | undefined {
@@ -113,6 +115,9 @@ function* unmatchedSelector(
 ): Iterable<RuleResult> {
   const namespace = namespaceOf(service);
   if (!view.knows('Pod', namespace)) return;
+  const isOfCompose = service.metadata?.labels?.['compose.nestor.dev/project'] !== undefined;
+  const isDeploying = isOfCompose && !view.isOlderThan(service.metadata?.creationTimestamp, composeUpSeconds);
+  if (isDeploying && !view.snapshot.isSimulated) return;
   // An operator that owns both the Service and the pods moves labels between them, as in the failover of a database.
   const owner = controllerOf(service);
   const operated = owner && workloads.of({ kind: owner.kind, namespace, name: owner.name });

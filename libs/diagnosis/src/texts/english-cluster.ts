@@ -91,6 +91,11 @@ export const englishClusterProblems = {
       'Switch its machine on, or restore its network. If its address has changed, see "A server has a new address" in the runbooks.',
     steps: ['restart-server', 'remove-server'],
   },
+  'server-restarting': {
+    summary: 'The server does not respond, while an upgrade or a change of settings restarts the servers.',
+    nextStep: 'Wait. That command fails if the server does not come back.',
+    isExpected: true,
+  },
   'process-starting': {
     summary: 'The process {process} is starting.',
     nextStep: 'Wait. It counts as failing if it is not ready within two minutes.',

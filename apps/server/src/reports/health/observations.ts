@@ -82,7 +82,7 @@ export interface Observations {
   readonly api: ApiObjects | Failure;
   /** The ID of the latest `nestor server recover` in this server's files. Undefined if the cluster was never recovered. */
   readonly lineage?: string;
-  /** The server on which an upgrade or a change of settings is running. Read only while the machines differ in one of those. */
+  /** The server on which an upgrade or a change of settings is running. Read only while the machines differ, or one is silent. */
   readonly restartingFrom?: string;
 }
 
@@ -98,11 +98,12 @@ export interface ApiObjects {
 }
 
 const RESPONSE_MS = scaleTimeout(10_000);
+const LOCK_MS = scaleTimeout(2_000);
 const WORKERS_MS = scaleTimeout(5_000);
 const PARALLEL_WORKERS = 32;
 const MAX_CLOCK_DIFFERENCE_MS = 5_000;
 
-/** Asks every server, store member and worker, and the API. It resolves within 15 s, whatever is down. */
+/** Asks every server, store member and worker, and the API. It resolves within 17 s, whatever is down. */
 export async function observeCluster(directory: ServerDirectory): Promise<Observations> {
   const self = readServerIdentity(directory);
   const known = readKnownServers(directory, self);
@@ -124,8 +125,11 @@ export async function observeCluster(directory: ServerDirectory): Promise<Observ
     learners: 'error' in list ? list : list.filter(({ isLearner }) => isLearner).map(({ address }) => address),
     api: 'error' in api ? api : { ...api, nodes: await addWorkerVersions(directory, api.nodes, known) },
   };
-  if (!isHalfChanged(seen)) return seen;
-  const holder = await attempt(async () => readLockHolder(await readLocalServer(directory.root), 'upgrade'));
+  // A member that does not respond, or has no leader, would delay the status.
+  const working = known.filter(({ name }) => seen.members.get(name)?.leader);
+  if (working.length === 0 || !mayBeRestarting(seen)) return seen;
+  const readHolder = async () => readLockHolder(await readLocalServer(directory.root), 'upgrade', working);
+  const holder = await attempt(readHolder, LOCK_MS);
   return typeof holder === 'string' ? { ...seen, restartingFrom: holder } : seen;
 }
 
@@ -136,16 +140,17 @@ export function listVersions({ servers, api }: Observations): { name: string; ve
   );
 }
 
-function isHalfChanged(seen: Observations): boolean {
+function mayBeRestarting(seen: Observations): boolean {
+  if (seen.servers.some((server) => 'error' in server)) return true;
   const { problems } = findDifferences(seen.servers.filter((server) => 'sections' in server));
   return problems.length > 0 || new Set(listVersions(seen).map(({ version }) => version)).size > 1;
 }
 
-/** Turns an error of `read`, or a wait of 10 s, into a `Failure`. */
-export function attempt<T>(read: () => Promise<T>): Promise<T | Failure> {
-  const signal = AbortSignal.timeout(RESPONSE_MS);
+/** Turns an error of `read`, or a wait beyond the limit, into a `Failure`. */
+export function attempt<T>(read: () => Promise<T>, limitMs = RESPONSE_MS): Promise<T | Failure> {
+  const signal = AbortSignal.timeout(limitMs);
   return unlessAborted(signal, read).catch((error: unknown) => ({
-    error: signal.aborted ? `timed out after ${RESPONSE_MS / 1000} s` : errorMessage(error),
+    error: signal.aborted ? `timed out after ${limitMs / 1000} s` : errorMessage(error),
   }));
 }
 

@@ -195,6 +195,13 @@ describe('what is part of normal work', () => {
     expect(found).toMatchObject([{ problem: { isExpected: true, id: 'process-starting', severity: 'warning' } }]);
   });
 
+  it('expects one silent server while the servers are being restarted, and no second one', () => {
+    const findIds = (...servers: Observations['servers']) =>
+      findProblems({ ...healthy, servers, restartingFrom: 'a' }, directory).found.map(({ problem }) => problem.id);
+    expect(findIds(server('a'), down('b'))).toEqual(['server-restarting', 'rolling-restart-running']);
+    expect(findIds(server('a'), down('b'), down('c'))).toContain('server-unreachable');
+  });
+
   it('advises nothing about different versions while an upgrade is running', () => {
     const seen = { ...healthy, servers: [server('a'), server('b', { version: '2.0.0' })] };
     expect(findProblems(seen, directory).found).toMatchObject([{ problem: { id: 'versions-differ' } }]);

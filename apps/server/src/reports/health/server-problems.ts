@@ -39,6 +39,13 @@ class ServerProblemFinder {
     const lostServer = hasLeader && machine !== seen.self ? machine : undefined;
     const details = { evidence: quote('error', error) };
     this.unchecked.push(`servers/${machine}/`, 'differences/');
+    // The command restarts one server at a time, and ends if that server does not come back.
+    const isRestarted = seen.restartingFrom !== undefined && seen.servers.filter((one) => 'error' in one).length === 1;
+    if (isRestarted)
+      return void this.found.set(
+        `unreachable/${machine}`,
+        createProblem('server-restarting', machineRef(machine), {}, details),
+      );
     this.found.set(
       `unreachable/${machine}`,
       createProblem('server-unreachable', machineRef(machine), { machine, lostServer }, details),
