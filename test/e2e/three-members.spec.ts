@@ -1,6 +1,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from '../processes/store/connect';
+import { parseProblems } from '../tools/advice';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 
@@ -74,8 +75,13 @@ describe('a cluster with three store members', () => {
     await node.close();
   });
 
-  it('keeps its three members after a restart without --ha', async () => {
+  it('reports a member that hangs, replaces it at a restart, and keeps three members without --ha', async () => {
     const before = members();
+    process.kill(before[0]!, 'SIGSTOP');
+    await eventually(async () => {
+      const { stdout } = await cluster.nestor('status', '--output', 'json');
+      expect(parseProblems(stdout)).toMatchObject([{ id: 'local-store-member-down' }]);
+    }, 60_000);
     await cluster.nestor('down');
     expect(before.filter(isAlive)).toEqual([]);
     await cluster.nestor('up', '--detach', '--port', '0', '--runtime', 'fake');

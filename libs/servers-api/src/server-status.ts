@@ -28,7 +28,7 @@ export interface ProcessStatus {
   readonly restarts: number;
   /** Why it is not ready. */
   readonly problem?: string;
-  /** With `problem`: it runs for the first time, has not been ready yet, and is within its time to start. */
+  /** With `problem`: it has neither been ready nor exited yet, and is within its time to start. */
   readonly isStarting?: boolean;
 }
 

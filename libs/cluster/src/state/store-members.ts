@@ -42,7 +42,8 @@ export class StoreMembers {
         onExit: (how, delayMs) =>
           say(`store member ${member.name} exited (${how}); restarting it in ${delayMs / 1_000} s`),
         backOff: { firstMs: 1_000, maxMs: 30_000 },
-        stopMs: 20_000,
+        // `nestor up` exits 10 s after it has begun to stop its store. A member that hangs must be killed by then, or it keeps its port.
+        stopMs: 7_000,
         clock: systemClock,
       });
     });

@@ -31,10 +31,13 @@ export async function checkParts(context: CheckContext): Promise<Problem[]> {
   const problems = ofReplicas.flat();
   if (storeErrors.some((error) => error.includes('alarm:NOSPACE')))
     problems.unshift(createProblem('store-full', componentRef('store'), {}));
-  // Without the store or the bus no component can write or renew its Lease, and that says nothing about the component.
+  // Without the store or the bus no component can renew its Lease, and that says nothing about the component.
   const hasOutage = problems.some(({ severity }) => severity === 'critical');
   const ofObjects = hasOutage ? [] : await checkObjects(context).catch(describeUnreadApi);
-  const own = (parts.listOwnProblems?.() ?? []).filter(({ id }) => !hasOutage || id !== 'component-writes-refused');
+  // Writes also fail while the store replaces a lost leader, and no webhook is to blame then.
+  const own = (parts.listOwnProblems?.() ?? []).filter(
+    ({ id }) => problems.length === 0 || id !== 'component-writes-refused',
+  );
   return [...problems, ...own, ...ofObjects];
 }
 

@@ -41,6 +41,7 @@ export class ProcessGroup implements WatchedProcesses {
   private readonly logs = new Map<ProcessName, RotatingLog>();
   /** The monotonic time at which each process was launched, until it is ready. */
   private readonly startingSince = new Map<ProcessName, number>();
+  private readonly createdAt = systemClock.monotonic();
   private shared: SharedProcess | undefined;
 
   constructor(
@@ -127,8 +128,15 @@ export class ProcessGroup implements WatchedProcesses {
     // The predecessor would respond to the health check.
     if (pid && serving && pid !== serving)
       return { name, pid, restarts, problem: `it has not replaced process ${serving} yet` };
+    if (pid === undefined && lastExit !== undefined) return { name, restarts, problem: `it exited (${lastExit})` };
+    // A supervisor that has just started launches each process when the earlier ones are ready.
     if (pid === undefined)
-      return { name, restarts, problem: lastExit === undefined ? 'it has not started' : `it exited (${lastExit})` };
+      return {
+        name,
+        restarts,
+        problem: 'it has not started',
+        isStarting: systemClock.monotonic() - this.createdAt < READY_MS,
+      };
     const problem = await checkHealth(name);
     if (problem === undefined) this.startingSince.delete(name);
     const startingMs = systemClock.monotonic() - (this.startingSince.get(name) ?? -Infinity);

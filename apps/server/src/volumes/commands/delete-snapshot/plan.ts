@@ -39,7 +39,7 @@ export function planDeleteSnapshot(
     kind: 'delete-snapshot',
     subvolumes,
     lines: [
-      `This deletes the snapshot ${name} of ${spec.claim} on all servers. It was taken at ${time}.`,
+      `This deletes the snapshot ${name} of ${spec.claim} on all servers. It was taken at ${time}${isKept ? ', when its server returned; its writes are older' : ''}.`,
       ...(isRequested ? ['An earlier command has requested that already.'] : []),
       ...(isRequested || spec.isReleased ? [] : [rescue]),
     ],
