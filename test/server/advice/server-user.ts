@@ -107,8 +107,11 @@ export async function installServers(lab: ServersLab, hosts: readonly string[], 
   await Promise.all(others.map((host) => lab.sh(host, `nestor server join ${token}`)));
 }
 
-/** A script that adds a ConfigMap of 600 kB to the store. */
-export const ADD_BALLAST = `head -c 600000 /dev/zero | tr '\\0' x >~/ballast && kubectl create configmap ballast-$(date +%s%N) --from-file ~/ballast`;
+/**
+ * A script that adds a ConfigMap of 300 kB to the store. That is less than a tenth of the quota: otherwise the store could refuse it
+ * below 90 %, and would end its alarm by itself.
+ */
+export const ADD_BALLAST = `head -c 300000 /dev/zero | tr '\\0' x >~/ballast && kubectl create configmap ballast-$(date +%s%N) --from-file ~/ballast`;
 
 /** Writes until the store refuses it. */
 export async function fillStore(lab: ServersLab): Promise<void> {
