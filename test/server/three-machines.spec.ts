@@ -277,7 +277,7 @@ describe('the commands of docs/operate/three-machines.md', () => {
     await inVolume('touch go');
     await eventually(() => inVolume('test ! -e locked'));
     await expect(lab.sh('host1', 'nestor server backup')).rejects.toThrow(
-      /Verified .* volumes: 1[^]*incomplete copy of the volume tenant.deep on host3/,
+      /Incomplete backup .* volumes: 1[^]*incomplete copy of the volume tenant.deep on host3/,
     );
   });
 

@@ -26,7 +26,10 @@ export function describeLaptopCommands(runningLab: () => VolumeLab): void {
       expect(report.items).toMatchObject(lab.servers.hosts.map((name) => ({ name, role: 'server', disks })));
       expect(JSON.stringify(report)).not.toContain('digests');
       expect(await lab.until(() => as('boss', 'nestor status'))).toMatch(/^host3 .* server +ready/m);
-      await expect(as('member', 'nestor status')).rejects.toThrow('cannot list resource "servers"');
+      await expect(as('member', `kubectl get --raw ${api}/servers`)).rejects.toThrow('cannot list resource "servers"');
+      const memberStatus = await as('member', 'nestor status');
+      expect(memberStatus).toContain('Your role sees only');
+      expect(memberStatus).not.toContain('host3');
       await expect(as('member', 'nestor server backup')).rejects.toThrow('cannot create resource "backups"');
 
       const viaHost2 = 'nestor server backup --kubeconfig /var/lib/nestor/kubeconfig -o json';

@@ -185,7 +185,8 @@ function describe(plan: Omit<AdoptionPlan, keyof Plan>, all: readonly UnclaimedD
     steps.includes('namespace') && `Creates the namespace ${claim.split('/')[0]}.`,
     replaces && `Deletes the claim ${claim}.`,
     oldVolume &&
-      `Keeps its data in the volume ${oldVolume}, until it is discarded. To bring it back, as root on a server: nestor volume adopt ${oldVolume}`,
+      `Keeps its data in the volume ${oldVolume}. To bring it back, as root on a server: nestor volume adopt ${oldVolume}`,
+    oldVolume && `To delete that data later, as root on a server: nestor volume discard ${oldVolume}`,
     names(true) && `Deletes the pods ${names(true)}, which their controllers replace.`,
     names(false) && `Deletes the pods ${names(false)}, and creates those again that have not ended.`,
     `Creates the claim ${claim} of ${size}, with the data of the volume ${data.volume} on ${someOf(data.nodes)}.`,
