@@ -148,6 +148,9 @@ describe('replicated volumes on three servers', () => {
     await lab.inPod('plain', 'echo kept >/data/note');
     await lab.sh(`volume=$(kubectl get pvc plain -o jsonpath={.spec.volumeName})
       kubectl delete pod,pvc plain; kubectl wait pv/$volume --for delete --timeout 30s`);
+    expect(await lab.sh('nestor server config set deletedVolumeRetention=0 --dry-run')).toMatch(
+      /retained data of the deleted claim default\/plain[^]*Nothing was changed\.$/,
+    );
     expect(await lab.sh('nestor volume list')).toMatch(/^default\/plain +deleted /m);
 
     await lab.startPod('plain', 'local-path');

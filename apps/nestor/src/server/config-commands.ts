@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 import { scaleTimeout } from '#machinery';
+import { withPlanOptions } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 import { durationMs } from '../options/parsers';
 
@@ -17,10 +18,12 @@ export function addConfigCommands(server: Command, dataDir: () => Option): void 
           .argParser(durationMs)
           .default(scaleTimeout(120_000), `${scaleTimeout(2)}m`),
       );
-  command('set', 'validate settings, apply them to one server at a time, and undo them if one is not healthy')
+  withPlanOptions(
+    command('set', 'validate settings, apply them to one server at a time, and undo them if one is not healthy'),
+  )
     .argument('<key=value...>', 'such as components.gateway.EVENT_TTL=2h; nestor config lists the keys')
     .action(lazyCommand(async () => (await actions()).setSettings));
-  command('unset', 'return settings to their defaults, in the same way')
+  withPlanOptions(command('unset', 'return settings to their defaults, in the same way'))
     .argument('<key...>', 'such as logLevel')
     .action(lazyCommand(async () => (await actions()).unsetSettings));
   command('undo', 'undo a change that was interrupted').action(lazyCommand(async () => (await actions()).undoSettings));

@@ -1,8 +1,9 @@
 import { UserError } from '#machinery';
+import { type PlanFlags } from '#plans';
 import { terminalDialog } from '#terminal';
 import { ClusterSettings } from '../../../server';
 
-interface ConfigOptions {
+interface ConfigOptions extends PlanFlags {
   readonly dataDir: string;
   /** In milliseconds. */
   readonly timeout: number;
@@ -34,8 +35,9 @@ export async function undoSettings({ dataDir, timeout }: ConfigOptions): Promise
   console.log('No server has an unfinished change.');
 }
 
-async function changeSettings(assignments: readonly Assignment[], { dataDir, timeout }: ConfigOptions): Promise<void> {
-  await new ClusterSettings(terminalDialog, dataDir, timeout).change(assignments);
+async function changeSettings(assignments: readonly Assignment[], options: ConfigOptions): Promise<void> {
+  await new ClusterSettings(terminalDialog, options.dataDir, options.timeout).change(assignments, options);
+  if (options.dryRun) return;
   const paths = assignments.map(([path]) => path);
   console.log(`All servers have the new settings: ${paths.join(', ')}.`);
   if (paths.some((path) => /^(clusterDomain|dualStack|components\.node-agent\..*)$/.test(path)))

@@ -1,5 +1,6 @@
-import { operate, readKnownServers, storeAddressOf, version } from '#cluster';
+import { asAdministrator, operate, readKnownServers, storeAddressOf, version } from '#cluster';
 import { systemClock, UserError } from '#machinery';
+import { type PlanFlags, runPlan } from '#plans';
 import { SettingsError } from '#process';
 import { operations, type SettingsChange } from '#servers-api/operations';
 import { StoreError } from '#store';
@@ -11,8 +12,11 @@ import { withClusterLock } from '../../machine/store-lock';
 import { restartedServers } from '../upgrade/restarted-servers';
 import { collectProblems, type RestartOptions, waitUntilHealthy } from '../upgrade/rolling-restart';
 import { checkNewVirtualAddress } from '../../machine/virtual-address/address-checks';
+import { readClaimFacts } from '../../volumes/unclaimed/read-claim-facts';
+import { findUnclaimedData } from '../../volumes/unclaimed/unclaimed-data';
 import { checkServerSettings, checkSupportedKeys } from './check-settings';
 import { fixedKeys } from './differences';
+import { findLoweredRetentions, planSettingsChange, volumeRetentionKey } from './plan';
 import { type ConfiguredCluster, rollingChange, undoChange } from './rolling-change';
 
 /** A key with its new value. Null removes the key. */
@@ -30,7 +34,7 @@ export class ClusterSettings {
   ) {}
 
   /** Validates the values before it changes a server, and undoes them if a server does not become healthy. */
-  async change(assignments: readonly Assignment[]): Promise<void> {
+  async change(assignments: readonly Assignment[], flags: PlanFlags): Promise<void> {
     const local = await readLocalServer(this.dataDir);
     const given = parseAssignments(assignments);
     checkSupportedKeys(given);
@@ -47,6 +51,22 @@ export class ClusterSettings {
       if (!states.some((state) => state.status === 'fulfilled' && state.value))
         await checkNewVirtualAddress(given, local.self);
     }
+    const change = { current: local.config, texts };
+    const lowered = findLoweredRetentions(change);
+    await runPlan(this.dialog, flags, {
+      collect: async () => {
+        const unclaimed = lowered.includes(volumeRetentionKey)
+          ? findUnclaimedData(await asAdministrator({ dataDir: this.dataDir }, (client) => readClaimFacts(client)))
+          : [];
+        return { ...change, servers: cluster.servers, unclaimed, now: systemClock.now() };
+      },
+      plan: planSettingsChange,
+      apply: () => this.apply(local, cluster, paths),
+      isQuiet: lowered.length === 0,
+    });
+  }
+
+  private async apply(local: LocalServer, cluster: ConfiguredCluster, paths: readonly string[]): Promise<void> {
     if (paths.join() === quotaKey && (await isStoreFull(local)))
       return withInterruption((signal) => this.raiseQuota(local, cluster, signal));
     // An upgrade restarts servers too, so both take the same lock.

@@ -1,0 +1,73 @@
+import { type Deletion, type Plan } from '#plans';
+import { parsers } from '#process';
+import { type UnclaimedData } from '#servers-api';
+import { type ClusterConfig, keys } from '../../../../composition';
+
+/** The settings that say how long data is kept, each with what a lower value deletes. */
+const retentions: Readonly<Record<string, (value: string) => string>> = {
+  backupRetention: (count) => `the backups beyond the newest ${count}, when the next backup is complete`,
+  storeBackupRetention: (count) => `each server's backups of the store beyond the newest ${count}, with the next one`,
+  'components.logs.LOGS_RETENTION': (age) => `the stored log lines that are older than ${age}`,
+  'components.dashboard.EVENT_RETENTION': (age) => `the dashboard's events that are older than ${age}`,
+  'components.dashboard.CHANGE_RETENTION': (age) => `the entries of the change history that are older than ${age}`,
+  'components.dashboard.METRICS_RETENTION': (age) => `the recorded usage of pods and nodes that is older than ${age}`,
+};
+
+export const volumeRetentionKey = 'deletedVolumeRetention';
+
+export interface SettingsFacts {
+  readonly servers: readonly string[];
+  readonly current: ClusterConfig;
+  /** The new values, by key. Null returns a key to its default. */
+  readonly texts: Readonly<Record<string, string | null>>;
+  /** Needed only if the change lowers `volumeRetentionKey`. */
+  readonly unclaimed: readonly UnclaimedData[];
+  readonly now: number;
+}
+
+/** The keys of the change that make the cluster keep data for a shorter time. */
+export function findLoweredRetentions({ current, texts }: Pick<SettingsFacts, 'current' | 'texts'>): string[] {
+  return Object.keys(texts).filter(
+    (path) =>
+      (path === volumeRetentionKey || Object.hasOwn(retentions, path)) &&
+      parseRetention(path, texts[path]) < parseRetention(path, current.values.get(path)?.text),
+  );
+}
+
+/** Changes settings on all servers. It names no values but those of retentions, because others may be secrets. */
+export function planSettingsChange(facts: SettingsFacts): Plan {
+  const { servers, texts } = facts;
+  const deletes = findLoweredRetentions(facts).flatMap((path): Deletion[] =>
+    path === volumeRetentionKey
+      ? listExpiringVolumes(facts)
+      : [{ what: retentions[path]!(textOrDefault(path, texts[path])) }],
+  );
+  return {
+    kind: 'settings',
+    lines: [
+      `Changes ${Object.keys(texts).join(', ')} in cluster.yaml on ${servers.join(', ')}.`,
+      'Restarts each server whose settings change, one at a time. Pods keep running.',
+    ],
+    deletes,
+    ...(deletes.length > 0 && { question: 'Change the settings, and delete this data?' }),
+  };
+}
+
+function listExpiringVolumes({ unclaimed, texts, now }: SettingsFacts): Deletion[] {
+  const limit = now - parseRetention(volumeRetentionKey, texts[volumeRetentionKey]);
+  return unclaimed
+    .filter(({ state, deletedAt = '' }) => state === 'deleted' && Date.parse(deletedAt) <= limit)
+    .map(({ claim = 'of unknown name', volume }) => ({
+      what: `the retained data of the deleted claim ${claim}, in the volume ${volume}`,
+    }));
+}
+
+function textOrDefault(path: string, text: string | null | undefined): string {
+  return text ?? String(keys.get(path)!.setting.default);
+}
+
+/** A count, or a duration in milliseconds. */
+function parseRetention(path: string, text: string | null | undefined): number {
+  const { setting } = keys.get(path)!;
+  return Number(parsers[setting.kind](textOrDefault(path, text), setting));
+}
