@@ -26,21 +26,11 @@ export async function lockHolder(
   return held && Buffer.from(held.value).toString();
 }
 
-/** `lockHolder` for a caller without a connection to the store. */
-export async function readLockHolder(
-  server: LocalServer,
-  activity: string,
+/** The caller closes the connection. */
+export function connectToMembers(
+  { directory }: LocalServer,
   members: readonly ServerAddress[],
-): Promise<string | undefined> {
-  const store = await connectToMembers(server, members);
-  try {
-    return await lockHolder(store, server, activity);
-  } finally {
-    await store.close();
-  }
-}
-
-function connectToMembers({ directory }: LocalServer, members: readonly ServerAddress[]): Promise<KeyValueStore> {
+): Promise<KeyValueStore> {
   const address = storeAddressOf(directory, members);
   return connectStore({ ...address, clock: systemClock, random: Math.random, logger: silentLogger() });
 }

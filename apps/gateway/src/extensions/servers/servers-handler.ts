@@ -6,8 +6,10 @@ import {
   badRequest,
   errorMessage,
   genericServerResponse,
+  pollUntil,
   scaleTimeout,
   serviceUnavailable,
+  systemClock,
   tooManyRequests,
 } from '#machinery';
 import { type Action, type Caller, parseAction, serversApi } from '#servers-api';
@@ -25,8 +27,10 @@ import { forward } from '../proxy/forward';
 
 /** The supervisor has few connections. Teams together cannot take those of the users with cluster-wide rights. */
 const maxPending = { forClusterWide: 32, forNamespace: 8, forAllNamespaces: 48 };
-/** A supervisor needs up to 15 s while other machines are down. */
+/** A supervisor needs up to 20 s while other machines are down. */
 const PROBLEMS_MS = scaleTimeout(25_000);
+/** The gateway outlives a restart of its supervisor, whose port is closed for a few seconds then. */
+const restartPolling = { timeoutMs: scaleTimeout(10_000), intervalMs: 500 };
 
 /** Passes the authorized requests of the servers' API to this server's supervisor. */
 @Injectable()
@@ -64,17 +68,18 @@ export class ServersHandler {
   /** Asks this server's supervisor, whose silence is a problem too. */
   async readProblems(): Promise<readonly Problem[]> {
     const signal = AbortSignal.timeout(PROBLEMS_MS);
-    try {
-      return (await json(await this.ask(operations.remote.problems, {}, { signal }))) as Problem[];
-    } catch (error) {
-      const machine = this.config.supervisors?.name ?? '';
-      const reason = signal.aborted
-        ? `its supervisor has not responded in ${PROBLEMS_MS / 1000} s`
-        : errorMessage(error);
-      return [
-        createProblem('server-unreachable', machineRef(machine), { machine }, { evidence: quote('error', reason) }),
-      ];
-    }
+    let reason = '';
+    const problems = await pollUntil(systemClock, restartPolling, async () => {
+      try {
+        return (await json(await this.ask(operations.remote.problems, {}, { signal }))) as Problem[];
+      } catch (error) {
+        reason = signal.aborted ? `its supervisor has not responded in ${PROBLEMS_MS / 1000} s` : errorMessage(error);
+        return undefined;
+      }
+    });
+    const machine = this.config.supervisors?.name ?? '';
+    const evidence = quote('error', reason);
+    return problems ?? [createProblem('server-unreachable', machineRef(machine), { machine }, { evidence })];
   }
 
   private hasRoomFor({ isClusterWide, namespace }: Caller): boolean {

@@ -5,6 +5,7 @@ import { type Json, type OperationContract, operations } from '#servers-api/oper
 import { type StoreOperator } from '#store';
 import { type LocalServer } from '../../machine/local-server';
 import { askServer } from '../../machine/supervisor-client';
+import { announceRestart } from './restart-notice';
 import { type RestartedCluster } from './rolling-restart';
 
 interface Servers extends RestartedCluster {
@@ -19,7 +20,8 @@ interface Servers extends RestartedCluster {
 }
 
 /** How `nestor upgrade` and `nestor server config` check and restart the servers. */
-export function restartedServers({ directory, self }: LocalServer): Servers {
+export function restartedServers(local: LocalServer): Servers {
+  const { directory, self } = local;
   const servers = readKnownServers(directory, self);
   const serverNamed = (name: string) => servers.find((server) => server.name === name)!;
   const ask: Servers['ask'] = (name, operation, request, timeoutMs) =>
@@ -67,6 +69,9 @@ export function restartedServers({ directory, self }: LocalServer): Servers {
       const { memberId } = await withMember(to, (operator) => operator.status());
       await withMember(from, (operator) => operator.moveLeader(memberId));
     },
-    restart: (name) => ask(name, operations.upgrade.restart, {}),
+    restart: async (name) => {
+      await announceRestart(local, name);
+      await ask(name, operations.upgrade.restart, {});
+    },
   };
 }

@@ -51,6 +51,7 @@ export async function restartServer(
     () => collectProblems(others, async (name) => (await cluster.health(name)).problems),
     0,
     options,
+    'it was not restarted, because another server is not healthy',
   );
   const target = successor ?? others[0];
   if (target !== undefined && (await cluster.storeLeader()) === server) {
@@ -83,6 +84,7 @@ export async function waitUntilHealthy(
   check: () => Promise<readonly string[]>,
   stableMs: number,
   { clock, timeoutMs, signal }: RestartOptions,
+  failure = 'not healthy',
 ): Promise<void> {
   const deadline = clock.monotonic() + timeoutMs;
   let healthySince: number | undefined;
@@ -93,7 +95,7 @@ export async function waitUntilHealthy(
     healthySince = problems.length === 0 ? (healthySince ?? now) : undefined;
     if (healthySince !== undefined && now - healthySince >= stableMs) return;
     if (healthySince === undefined && now >= deadline)
-      throw new UserError(`not healthy after ${timeoutMs / 1000} s:\n  ${problems.join('\n  ')}`);
+      throw new UserError(`${failure} after ${timeoutMs / 1000} s:\n  ${problems.join('\n  ')}`);
     await delay(clock, POLL_MS, signal);
   }
 }

@@ -23,6 +23,14 @@ export class ClusterFacts {
       .map(({ name }) => name);
   }
 
+  /** Whether the server reports a process as starting, which is a problem of its own: the named process, or any. */
+  isStarting(machine: string, process?: string): boolean {
+    const { processes = [] } = this.findReport(machine) ?? {};
+    return processes.some(
+      ({ name, problem, isStarting }) => isStarting && problem !== undefined && name === (process ?? name),
+    );
+  }
+
   /** The parameters of the step that reads the log of a process. */
   describeLog(process: string, machine = this.seen.self): { machine: string; logFile: string } {
     const { logs = this.directory.logs } = this.findReport(machine) ?? {};

@@ -28,8 +28,8 @@ import { type ClusterVolume, operations, type ServerStatus } from '#servers-api/
 import { type MemberStatus } from '#store';
 import { lineageOf, type ReplicatedVolume, type VolumePool } from '#volumes/replicated';
 import { findDifferences } from '../../cluster/settings/differences';
+import { readRollingRestart, type RollingRestart } from '../../cluster/upgrade/restart-notice';
 import { readLocalServer } from '../../machine/local-server';
-import { readLockHolder } from '../../machine/store-lock';
 import { listClusterVolumes } from '../../volumes/objects/cluster-volumes';
 import {
   listMalformedObjects,
@@ -82,8 +82,8 @@ export interface Observations {
   readonly api: ApiObjects | Failure;
   /** The ID of the latest `nestor server recover` in this server's files. Undefined if the cluster was never recovered. */
   readonly lineage?: string;
-  /** The server on which an upgrade or a change of settings is running. Read only while the machines differ, or one is silent. */
-  readonly restartingFrom?: string;
+  /** Read only while the machines differ, or one is silent. */
+  readonly rollingRestart?: RollingRestart;
 }
 
 export interface ApiObjects {
@@ -98,12 +98,12 @@ export interface ApiObjects {
 }
 
 const RESPONSE_MS = scaleTimeout(10_000);
-const LOCK_MS = scaleTimeout(2_000);
+const LOCK_MS = scaleTimeout(5_000);
 const WORKERS_MS = scaleTimeout(5_000);
 const PARALLEL_WORKERS = 32;
 const MAX_CLOCK_DIFFERENCE_MS = 5_000;
 
-/** Asks every server, store member and worker, and the API. It resolves within 17 s, whatever is down. */
+/** Asks every server, store member and worker, and the API. It resolves within 20 s, whatever is down. */
 export async function observeCluster(directory: ServerDirectory): Promise<Observations> {
   const self = readServerIdentity(directory);
   const known = readKnownServers(directory, self);
@@ -128,9 +128,9 @@ export async function observeCluster(directory: ServerDirectory): Promise<Observ
   // A member that does not respond, or has no leader, would delay the status.
   const working = known.filter(({ name }) => seen.members.get(name)?.leader);
   if (working.length === 0 || !mayBeRestarting(seen)) return seen;
-  const readHolder = async () => readLockHolder(await readLocalServer(directory.root), 'upgrade', working);
-  const holder = await attempt(readHolder, LOCK_MS);
-  return typeof holder === 'string' ? { ...seen, restartingFrom: holder } : seen;
+  const read = async () => readRollingRestart(await readLocalServer(directory.root), working);
+  const rollingRestart = await attempt(read, LOCK_MS);
+  return rollingRestart === undefined || 'error' in rollingRestart ? seen : { ...seen, rollingRestart };
 }
 
 /** The versions that run on the servers and workers that respond. */

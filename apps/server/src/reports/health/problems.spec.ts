@@ -1,5 +1,5 @@
 import { serverDirectory } from '#cluster';
-import { clusterRef, createProblem } from '#diagnosis';
+import { clusterRef, createProblem, machineRef } from '#diagnosis';
 import { type ServerStatus } from '#servers-api/operations';
 import { type NodeReport, type Observations } from './observations';
 import { findProblems } from './problems';
@@ -195,17 +195,29 @@ describe('what is part of normal work', () => {
     expect(found).toMatchObject([{ problem: { isExpected: true, id: 'process-starting', severity: 'warning' } }]);
   });
 
-  it('expects one silent server while the servers are being restarted, and no second one', () => {
+  it('expects silence only from the server that a command has restarted', () => {
+    const seen = { ...healthy, rollingRestart: { from: 'a', server: 'b' } };
     const findIds = (...servers: Observations['servers']) =>
-      findProblems({ ...healthy, servers, restartingFrom: 'a' }, directory).found.map(({ problem }) => problem.id);
+      findProblems({ ...seen, servers }, directory).found.map(({ problem }) => problem.id);
     expect(findIds(server('a'), down('b'))).toEqual(['server-restarting', 'rolling-restart-running']);
-    expect(findIds(server('a'), down('b'), down('c'))).toContain('server-unreachable');
+    expect(findIds(server('a'), server('b'), down('c'))).toContain('server-unreachable');
+  });
+
+  it.each([
+    [true, ['process-starting']],
+    [undefined, ['process-not-ready', 'server-not-voting', 'api-unavailable']],
+  ] as const)('blames neither the vote nor the API while a gateway is starting: %s', (isStarting, ids) => {
+    const processes = [{ name: 'gateway', pid: 7, restarts: 0, problem: 'no response', isStarting }] as const;
+    const causes = [createProblem('server-not-voting', machineRef('a'), {})];
+    const servers = [server('a', { processes, sections: { membership: { lines: [], problems: [], causes } } })];
+    const { found } = findProblems({ ...healthy, servers, api: { error: 'connection refused' } }, directory);
+    expect(found.map(({ problem }) => problem.id)).toEqual(ids);
   });
 
   it('advises nothing about different versions while an upgrade is running', () => {
     const seen = { ...healthy, servers: [server('a'), server('b', { version: '2.0.0' })] };
     expect(findProblems(seen, directory).found).toMatchObject([{ problem: { id: 'versions-differ' } }]);
-    expect(findProblems({ ...seen, restartingFrom: 'b' }, directory)).toMatchObject({
+    expect(findProblems({ ...seen, rollingRestart: { from: 'b' } }, directory)).toMatchObject({
       found: [{ problem: { isExpected: true, id: 'rolling-restart-running', steps: [] } }],
       unchecked: ['differences/'],
     });

@@ -7,7 +7,7 @@ import { type Finding, type Findings } from './findings';
 import { findNodeProblems } from './node-problems';
 import { type Observations } from './observations';
 import { findDifferenceProblems, findServerProblems } from './server-problems';
-import { findMajorityProblem, findStoreProblems } from './store-problems';
+import { findMajorityProblem, findStoreProblems, isStoreFull } from './store-problems';
 import { findStorageProblems } from './storage-problems';
 
 /** Decides what is wrong with a cluster of servers. It leaves out what merely follows from a store without a leader. */
@@ -35,7 +35,9 @@ function findObjectProblems(facts: ClusterFacts): Findings {
   if ('error' in api) {
     const details = { evidence: quote('error', api.error) };
     const problem = createProblem('api-unavailable', componentRef('gateway'), facts.describeLog('gateway'), details);
-    const found: Finding[] = facts.hasLeader && !hasStoppedOwnGateway(facts) ? [{ key: 'apis/core', problem }] : [];
+    const isGatewayStarting = facts.isStarting(facts.seen.self, 'gateway') && !isStoreFull(facts);
+    const hasOtherCause = !facts.hasLeader || hasStoppedOwnGateway(facts) || isGatewayStarting;
+    const found: Finding[] = hasOtherCause ? [] : [{ key: 'apis/core', problem }];
     return { found, unchecked: ['nodes/', 'apis/', 'volumes/', 'certificates/'] };
   }
   const ofApis = api.unavailableApis.map((apiService): Finding => {

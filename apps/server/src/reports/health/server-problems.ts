@@ -39,9 +39,7 @@ class ServerProblemFinder {
     const lostServer = hasLeader && machine !== seen.self ? machine : undefined;
     const details = { evidence: quote('error', error) };
     this.unchecked.push(`servers/${machine}/`, 'differences/');
-    // The command restarts one server at a time, and ends if that server does not come back.
-    const isRestarted = seen.restartingFrom !== undefined && seen.servers.filter((one) => 'error' in one).length === 1;
-    if (isRestarted)
+    if (seen.rollingRestart?.server === machine)
       return void this.found.set(
         `unreachable/${machine}`,
         createProblem('server-restarting', machineRef(machine), {}, details),
@@ -94,6 +92,11 @@ class ServerProblemFinder {
     for (const problem of section.causes ?? readOlderProblems(machine, section)) {
       const { process, task, key: setting } = problem.params;
       const key = prefix + [problem.id, problem.object.name, process ?? task ?? setting ?? []].flat().join('/');
+      // A supervisor that has just started does not know yet whether its member votes.
+      if (problem.id === 'server-not-voting' && this.facts.isStarting(machine)) {
+        this.unchecked.push(key);
+        continue;
+      }
       // A repair needs a majority. The problem of the lost majority has the steps that work.
       const needsMajority =
         problem.id === 'store-damaged' && !this.facts.hasLeader && this.facts.seen.servers.length > 1;
@@ -113,8 +116,8 @@ function readOlderProblems(machine: string, { problems, nextStep, isStoreDamaged
 
 /** Versions and settings that differ between the machines. */
 export function findDifferenceProblems({ reports, seen }: ClusterFacts): Findings {
-  if (seen.restartingFrom !== undefined) {
-    const params = { machine: seen.restartingFrom };
+  if (seen.rollingRestart !== undefined) {
+    const params = { machine: seen.rollingRestart.from };
     const problem = createProblem('rolling-restart-running', clusterRef('settings'), params);
     return { found: [{ key: 'differences/running', problem }], unchecked: ['differences/'] };
   }
