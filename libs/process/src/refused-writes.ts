@@ -9,34 +9,54 @@ const ordinary: ReadonlySet<number> = new Set([404, 409, 410, 429]);
 
 type Call = Pick<RawCall, 'method' | 'path'>;
 
+interface FailedWrite {
+  readonly user: string;
+  readonly text: string;
+  readonly at: number;
+  /** How many writes the API had accepted when this one failed. */
+  readonly acceptedBefore: number;
+  /** Admission has refused it, or it has failed again although the API accepts other writes. */
+  readonly isRefused: boolean;
+}
+
 /** The writes of components that the API has refused lately, and has not accepted since. */
 export class RefusedWrites {
   /** By user and path, the latest last. */
-  private readonly writes = new Map<string, { readonly user: string; readonly text: string; readonly at: number }>();
+  private readonly writes = new Map<string, FailedWrite>();
+  private accepted = 0;
 
   constructor(private readonly clock: Clock) {}
 
   responded(user: string, call: Call, status: number, body: unknown): void {
+    if (call.method === 'GET') return;
+    if (status < 300) this.accepted++;
     if (status >= 300 && !ordinary.has(status)) {
-      this.failed(user, call, (body as { message?: string } | undefined)?.message ?? `status ${status}`);
-    } else if (this.writes.size > 0 && call.method !== 'GET') this.writes.delete(keyOf(user, call));
+      const reason = (body as { message?: string } | undefined)?.message ?? `status ${status}`;
+      // As upstream, the API responds with 500 for a webhook that it cannot call.
+      this.failed(user, call, reason, status < 500 || reason.includes('webhook'));
+    } else if (this.writes.size > 0) this.writes.delete(keyOf(user, call));
   }
 
-  failed(user: string, call: Call, reason: string): void {
+  failed(user: string, call: Call, reason: string, isByAdmission = false): void {
     // Nothing waits for events, and they are not retried for long.
     if (call.method === 'GET' || /\/events(\/|\?|$)/.test(call.path)) return;
     const key = keyOf(user, call);
+    const earlier = this.writes.get(key);
+    const failsAlone = earlier !== undefined && (earlier.isRefused || earlier.acceptedBefore < this.accepted);
     const [oldest] = this.writes.keys();
     if (!this.writes.delete(key) && oldest !== undefined && this.writes.size >= maximumWrites)
       this.writes.delete(oldest);
     const text = `${call.method} ${pathOf(call)}: ${reason.slice(0, 500)}`;
-    this.writes.set(key, { user, text, at: this.clock.monotonic() });
+    const isRefused = isByAdmission || failsAlone;
+    this.writes.set(key, { user, text, at: this.clock.monotonic(), acceptedBefore: this.accepted, isRefused });
   }
 
-  /** The latest refused write of each user. */
+  /** The latest refused write of each user. A write that failed in an outage is left out once the API has accepted another. */
   list(): string[] {
     const since = this.clock.monotonic() - forgetAfterMs;
-    const recent = [...this.writes.values()].filter(({ at }) => at > since);
+    const recent = [...this.writes.values()].filter(
+      ({ at, isRefused, acceptedBefore }) => at > since && (isRefused || acceptedBefore === this.accepted),
+    );
     const byUser = new Map(recent.map(({ user, text }) => [user, text]));
     return [...byUser].map(([user, text]) => `${user.replace('system:serviceaccount:kube-system:', '')}: ${text}`);
   }
