@@ -668,12 +668,14 @@ it('names the claim that has stopped a pod to a user who cannot read nodes', () 
 });
 
 it.each([
-  [60, []],
-  [700, ['selector-matches-nothing']],
-])("judges a Compose project's Service without a workload after %d s", (seconds, expected) => {
-  const labels = { 'compose.nestor.dev/project': 'shop' };
+  [60, 'web', []],
+  [60, 'edited', ['selector-matches-nothing']],
+  [700, 'web', ['selector-matches-nothing']],
+])("judges a Compose project's Service without a workload after %d s, which selects %s", (seconds, name, expected) => {
+  const labels = { 'compose.nestor.dev/project': 'shop', 'compose.nestor.dev/service': 'web' };
   const creationTimestamp = new Date(now - seconds * 1000).toISOString();
   const metadata = { namespace: 'shop', name: 'web', labels, creationTimestamp };
-  const service = { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: { app: 'web' } } };
+  const selector = { ...labels, 'compose.nestor.dev/service': name };
+  const service = { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector } };
   expect(diagnose({ objects: [service], listed: neededResources, now }).map(({ id }) => id)).toEqual(expected);
 });

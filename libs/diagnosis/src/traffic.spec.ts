@@ -306,6 +306,12 @@ describe('protocols', () => {
     expect(idsOf(diagnose({ ...known, inspect: () => inspection }))).toEqual(ids);
   });
 
+  it('only warns of a declared protocol while no inspection has shown that the port fails', () => {
+    const known = snapshot([pod('web', declaring('TCP')), service({ ports: [udp] })]);
+    expect(diagnose(known)).toMatchObject([{ id: 'service-protocol-mismatch', severity: 'warning' }]);
+    expect(diagnose({ ...known, inspect: () => tcpOnly })).toMatchObject([{ severity: 'critical' }]);
+  });
+
   it.each([
     [['listening on udp://0.0.0.0:8125'], ['listens-on-other-protocol']],
     [['listening on udp://0.0.0.0:8125', 'listening on tcp://0.0.0.0:8125'], []],

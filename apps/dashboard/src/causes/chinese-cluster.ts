@@ -14,7 +14,7 @@ export const chineseClusterProblems = {
   },
   'component-writes-refused': {
     summary: 'API 拒绝了某个组件的写入，该组件会持续重试。',
-    nextStep: '请更正或移除拒绝该写入的 Webhook、策略或配额。',
+    nextStep: '如果错误中提到 Webhook、策略或配额，请更正或移除它；否则请检查存储。',
   },
   'gateway-down': {
     summary: '该 API 服务器没有响应。{total} 个中有 {responding} 个正常。',
@@ -26,7 +26,8 @@ export const chineseClusterProblems = {
   },
   'local-store-member-down': {
     summary: '该存储成员没有响应。{total} 个中有 {responding} 个正常，API 需要多数成员。',
-    nextStep: '已退出的成员会自行重启。如果它无响应，请停止集群后再启动；Pod 会继续运行。其日志位于 {logFile}。',
+    nextStep:
+      '已退出的成员会自行重启。如果它无响应，请停止集群后再启动；Pod 会继续运行。如果其日志 {logFile} 显示另一个进程正在使用该存储，请终止那个进程。',
   },
   'store-member-down': {
     summary: '该存储成员没有响应。{total} 个中有 {responding} 个正常，API 需要多数成员。',
@@ -184,7 +185,7 @@ export const chineseClusterProblems = {
   },
   'settings-change-unfinished': {
     summary: '{machines} 上的设置变更尚未完成。',
-    nextStep: '请重新执行发起变更的命令，或撤销变更。',
+    nextStep: '如果发起变更的命令已经结束，请重新执行它，或撤销变更。',
   },
   'settings-differ': {
     summary: 'cluster.yaml 中的 {key} 在各服务器之间不一致：{groups}。',

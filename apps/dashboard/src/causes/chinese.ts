@@ -388,7 +388,7 @@ export const chinese: Catalogue = {
     },
     'service-without-endpoints': {
       summary: 'Service 没有就绪的端点。',
-      nextStep: '请扩容其工作负载。没有选择器的 Service 需要 EndpointSlice。',
+      nextStep: '请部署或扩容其工作负载。没有选择器的 Service 需要 EndpointSlice。',
     },
     'operator-service-empty': {
       summary: 'Service 没有端点：{owner} 的 Operator 没有给任何 Pod 加上标签 {selector}。',

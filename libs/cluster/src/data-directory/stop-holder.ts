@@ -19,7 +19,8 @@ export async function stopHolder(
   if ((await ask(directory.socket, 'stop')) === undefined) process.kill(holder.pid, 'SIGTERM');
   if (await hasEnded(directory, holder, seconds)) return true;
   const problem = `process ${holder.pid} has not stopped within ${seconds} s`;
-  if (onKill === undefined) throw new UserError(`${problem}; look at ${directory.logFile}`);
+  if (onKill === undefined)
+    throw new UserError(`${problem}; look at ${directory.logFile}. If it hangs, run kill -9 ${holder.pid}`);
   onKill(problem);
   process.kill(holder.pid, 'SIGKILL');
   if (!(await hasEnded(directory, holder, seconds))) throw new UserError(`process ${holder.pid} cannot be killed`);

@@ -115,8 +115,10 @@ function* unmatchedSelector(
 ): Iterable<RuleResult> {
   const namespace = namespaceOf(service);
   if (!view.knows('Pod', namespace)) return;
-  const isOfCompose = service.metadata?.labels?.['compose.nestor.dev/project'] !== undefined;
-  const isDeploying = isOfCompose && !view.isOlderThan(service.metadata?.creationTimestamp, composeUpSeconds);
+  const { labels: ownLabels = {}, creationTimestamp } = service.metadata ?? {};
+  // `nestor compose up` gives a Service its selector as labels, too.
+  const isAsComposed = 'compose.nestor.dev/project' in selector && hasLabels(ownLabels, selector);
+  const isDeploying = isAsComposed && !view.isOlderThan(creationTimestamp, composeUpSeconds);
   if (isDeploying && !view.snapshot.isSimulated) return;
   // An operator that owns both the Service and the pods moves labels between them, as in the failover of a database.
   const owner = controllerOf(service);
@@ -179,10 +181,12 @@ function portProblem(
     .map((each) => each.protocol ?? 'TCP');
   const hasTwin = service.spec?.ports?.some((other) => other !== port && other.port === port.port);
   if (protocols.length > 0 && !protocols.includes(protocol) && !hasTwin && !isServed(context, service, port)) {
+    // A port that is named by its number works if only the declaration is wrong, which takes an inspection to find out.
+    const mayWork = typeof targetPort === 'number' && !view.snapshot.isSimulated && view.snapshot.inspect === undefined;
     return problem(
       'service-protocol-mismatch',
       { protocol, port: targetPort, declared: protocols[0] ?? '' },
-      { affected },
+      { affected, severity: mayWork ? 'warning' : 'critical' },
     );
   }
   if (typeof targetPort === 'string') {

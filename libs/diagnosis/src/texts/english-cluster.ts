@@ -21,7 +21,7 @@ export const englishClusterProblems = {
   },
   'component-writes-refused': {
     summary: 'The API refuses a write of a component, which keeps trying.',
-    nextStep: 'Correct or remove the webhook, policy or quota that refuses it.',
+    nextStep: 'If the error names a webhook, a policy or a quota, correct or remove it. Otherwise check the store.',
   },
   'gateway-down': {
     summary: 'The gateway does not respond. {responding} of {total} gateways do.',
@@ -37,7 +37,7 @@ export const englishClusterProblems = {
     summary:
       'The member of the store does not respond. {responding} of {total} members do, and the API needs a majority.',
     nextStep:
-      'A member that has exited starts again by itself. If it hangs, stop the cluster and start it again; pods keep running. Its log is {logFile}.',
+      'A member that has exited starts again by itself. If it hangs, stop the cluster and start it again; pods keep running. If its log, {logFile}, says that another process uses the store, kill that process.',
   },
   'store-member-down': {
     summary:
@@ -238,7 +238,7 @@ export const englishClusterProblems = {
   },
   'settings-change-unfinished': {
     summary: 'A change of settings has not finished on {machines}.',
-    nextStep: 'Repeat the command that began it, or undo the change.',
+    nextStep: 'If the command that began it has ended, repeat it, or undo the change.',
     steps: ['undo-settings'],
   },
   'settings-differ': {

@@ -435,7 +435,7 @@ export const englishCauses = {
   },
   'service-without-endpoints': {
     summary: 'The Service has no ready endpoints.',
-    nextStep: 'Scale its workload up. A Service without a selector needs an EndpointSlice.',
+    nextStep: 'Deploy its workload, or scale it up. A Service without a selector needs an EndpointSlice.',
   },
   'operator-service-empty': {
     summary: 'The Service has no endpoints: the operator of {owner} has given no pod the labels {selector}.',

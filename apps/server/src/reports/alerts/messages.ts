@@ -41,7 +41,7 @@ export function slackMessages(cluster: string, alerts: readonly Alert[], isTest:
   for (const alert of alerts) {
     const description = alert.isResolved
       ? `RESOLVED: ${alert.summary}`
-      : `PROBLEM: ${alert.summary.replace(/\.$/, '')}. Next: ${alert.nextStep}`;
+      : `PROBLEM: ${alert.summary.replace(/[^.?]$/, '$&.')} Next: ${alert.nextStep}`;
     // Half of a character that was cut in two is invalid in JSON.
     const line = `\n${escapeLine(description)}`.slice(0, MAX_CHAT_LENGTH - title.length).replace(/\p{Cs}/gu, '');
     if ((parts.at(-1)?.text.length ?? Infinity) + line.length > MAX_CHAT_LENGTH)
