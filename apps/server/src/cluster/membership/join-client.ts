@@ -134,8 +134,11 @@ export class JoinClient {
       for (const { address } of servers) {
         let failures = await this.probe(self, address, outgoing);
         // A lone server restarts its store and controllers when it admits another machine, which closes their ports briefly.
-        // It responds to a second probe only after that restart, so a port that fails twice is really blocked.
+        // It responds to the next probe only after that restart.
         if (Object.keys(failures.outgoing).length > 0) failures = await this.probe(self, address, outgoing);
+        // The first failure may have had another cause, and the restart may have begun since.
+        if (Object.values(failures.outgoing).includes('ECONNREFUSED'))
+          failures = await this.probe(self, address, outgoing);
         note(address, self.address, failures.incoming);
         note(self.address, address, failures.outgoing);
         if (overlayPort !== undefined && !senders.has(address)) await delay(systemClock, DATAGRAM_MS);
