@@ -146,11 +146,13 @@ describe('replicated volumes on three servers', () => {
   it('brings back a deleted claim of local-path, in place of a new one', async () => {
     await lab.startPod('plain', 'local-path');
     await lab.inPod('plain', 'echo kept >/data/note');
-    await lab.sh(`volume=$(kubectl get pvc plain -o jsonpath={.spec.volumeName})
-      kubectl delete pod,pvc plain; kubectl wait pv/$volume --for delete --timeout 30s`);
-    expect(await lab.sh('nestor server config set deletedVolumeRetention=0 --dry-run')).toMatch(
-      /retained data of the deleted claim default\/plain[^]*Nothing was changed\.$/,
-    );
+    const volume = await lab.sh('kubectl get pvc plain -o jsonpath={.spec.volumeName}');
+    const planWithoutRetention = () => lab.sh('nestor server config set deletedVolumeRetention=0 --dry-run');
+    const namesClaim = /retained data of the deleted claim default\/plain[^]*Nothing was changed\.$/;
+    await lab.sh('kubectl delete pvc plain --wait=false');
+    expect(await planWithoutRetention()).toMatch(namesClaim);
+    await lab.sh(`kubectl delete pod plain; kubectl wait pv/${volume} --for delete --timeout 30s`);
+    expect(await planWithoutRetention()).toMatch(namesClaim);
     expect(await lab.sh('nestor volume list')).toMatch(/^default\/plain +deleted /m);
 
     await lab.startPod('plain', 'local-path');

@@ -71,7 +71,9 @@ export async function withClusterLock<T>(
           });
     if (!succeeded) {
       const holder = (await lockHolder(store, server, activity)) ?? 'a server';
-      throw new LockHeldError(`another ${activity} is running on ${holder}; try again when it has ended`);
+      // A change of settings takes the lock of upgrades.
+      const rival = activity === 'upgrade' ? 'upgrade or change of settings' : activity;
+      throw new LockHeldError(`another ${rival} is running on ${holder}; try again when it has ended`);
     }
     renew(store, lease, ended.signal).catch((cause: unknown) =>
       ended.abort(new UserError(`the ${activity} has lost its lock in the store; see nestor status`, { cause })),

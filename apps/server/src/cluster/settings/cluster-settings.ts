@@ -12,8 +12,7 @@ import { withClusterLock } from '../../machine/store-lock';
 import { restartedServers } from '../upgrade/restarted-servers';
 import { collectProblems, type RestartOptions, waitUntilHealthy } from '../upgrade/rolling-restart';
 import { checkNewVirtualAddress } from '../../machine/virtual-address/address-checks';
-import { readClaimFacts } from '../../volumes/unclaimed/read-claim-facts';
-import { findUnclaimedData } from '../../volumes/unclaimed/unclaimed-data';
+import { listRetainedVolumes } from '../../volumes/unclaimed/retained-volumes';
 import { checkServerSettings, checkSupportedKeys } from './check-settings';
 import { fixedKeys } from './differences';
 import { findLoweredRetentions, planSettingsChange, volumeRetentionKey } from './plan';
@@ -55,10 +54,10 @@ export class ClusterSettings {
     const lowered = findLoweredRetentions(change);
     await runPlan(this.dialog, flags, {
       collect: async () => {
-        const unclaimed = lowered.includes(volumeRetentionKey)
-          ? findUnclaimedData(await asAdministrator({ dataDir: this.dataDir }, (client) => readClaimFacts(client)))
+        const retained = lowered.includes(volumeRetentionKey)
+          ? await asAdministrator({ dataDir: this.dataDir }, listRetainedVolumes)
           : [];
-        return { ...change, servers: cluster.servers, unclaimed, now: systemClock.now() };
+        return { ...change, servers: cluster.servers, retained, now: systemClock.now() };
       },
       plan: planSettingsChange,
       apply: () => this.apply(local, cluster, paths),

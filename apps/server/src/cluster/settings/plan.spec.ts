@@ -2,25 +2,19 @@ import { ClusterConfig } from '../../../../composition';
 import { planSettingsChange } from './plan';
 
 const now = Date.parse('2027-01-02T12:00:00Z');
-const deleted = (claim: string, hoursAgo: number) =>
-  ({
-    volume: `pvc-${claim}`,
-    kind: 'local',
-    state: 'deleted',
-    claim: `shop/${claim}`,
-    nodes: ['a'],
-    deletedAt: new Date(now - hoursAgo * 3_600_000).toISOString(),
-    usedAt: 0,
-  }) as const;
-const unclaimed = [deleted('old', 5), deleted('new', 1), { ...deleted('released', 9), state: 'released' } as const];
+const retained = [
+  { volume: 'pvc-1', claim: 'shop/old', deletedAt: now - 5 * 3_600_000 },
+  { volume: 'pvc-2', claim: 'shop/new', deletedAt: now - 3_600_000 },
+  { volume: 'pvc-3', claim: 'shop/terminating' },
+];
 
 function plan(texts: Record<string, string | null>, saved: Record<string, string> = {}) {
   const current = new ClusterConfig(new Map()).with(saved, 'cluster.yaml');
-  return planSettingsChange({ servers: ['a', 'b'], current, texts, unclaimed, now });
+  return planSettingsChange({ servers: ['a', 'b'], current, texts, retained, now });
 }
 
 it.each([
-  ['0', ['shop/old', 'shop/new']],
+  ['0', ['shop/old', 'shop/new', 'shop/terminating']],
   ['2h', ['shop/old']],
   ['6h', []],
   ['72h', []],

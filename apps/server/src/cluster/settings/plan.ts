@@ -1,12 +1,12 @@
 import { type Deletion, type Plan } from '#plans';
 import { parsers } from '#process';
-import { type UnclaimedData } from '#servers-api';
 import { type ClusterConfig, keys } from '../../../../composition';
+import { type RetainedVolume } from '../../volumes/unclaimed/retained-volumes';
 
 /** The settings that say how long data is kept, each with what a lower value deletes. */
 const retentions: Readonly<Record<string, (value: string) => string>> = {
-  backupRetention: (count) => `the backups beyond the newest ${count}, when the next backup is complete`,
-  storeBackupRetention: (count) => `each server's backups of the store beyond the newest ${count}, with the next one`,
+  backupRetention: (count) => `any backups beyond the newest ${count}, when the next backup is complete`,
+  storeBackupRetention: (count) => `any backups of the store beyond a server's newest ${count}, with its next one`,
   'components.logs.LOGS_RETENTION': (age) => `the stored log lines that are older than ${age}`,
   'components.dashboard.EVENT_RETENTION': (age) => `the dashboard's events that are older than ${age}`,
   'components.dashboard.CHANGE_RETENTION': (age) => `the entries of the change history that are older than ${age}`,
@@ -21,7 +21,7 @@ export interface SettingsFacts {
   /** The new values, by key. Null returns a key to its default. */
   readonly texts: Readonly<Record<string, string | null>>;
   /** Needed only if the change lowers `volumeRetentionKey`. */
-  readonly unclaimed: readonly UnclaimedData[];
+  readonly retained: readonly RetainedVolume[];
   readonly now: number;
 }
 
@@ -46,17 +46,18 @@ export function planSettingsChange(facts: SettingsFacts): Plan {
     kind: 'settings',
     lines: [
       `Changes ${Object.keys(texts).join(', ')} in cluster.yaml on ${servers.join(', ')}.`,
-      'Restarts each server whose settings change, one at a time. Pods keep running.',
+      'It first checks that all servers are healthy, and accept the values.',
+      'If the change needs it, one server at a time restarts. Pods keep running.',
     ],
     deletes,
     ...(deletes.length > 0 && { question: 'Change the settings, and delete this data?' }),
   };
 }
 
-function listExpiringVolumes({ unclaimed, texts, now }: SettingsFacts): Deletion[] {
+function listExpiringVolumes({ retained, texts, now }: SettingsFacts): Deletion[] {
   const limit = now - parseRetention(volumeRetentionKey, texts[volumeRetentionKey]);
-  return unclaimed
-    .filter(({ state, deletedAt = '' }) => state === 'deleted' && Date.parse(deletedAt) <= limit)
+  return retained
+    .filter(({ deletedAt = now }) => deletedAt <= limit)
     .map(({ claim = 'of unknown name', volume }) => ({
       what: `the retained data of the deleted claim ${claim}, in the volume ${volume}`,
     }));

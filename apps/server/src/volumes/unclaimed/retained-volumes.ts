@@ -1,0 +1,36 @@
+import { resources } from '#api';
+import { type ObjectClient } from '#client';
+import { readClaimFacts } from './read-claim-facts';
+import { findUnclaimedData } from './unclaimed-data';
+
+/** The data of a deleted claim, which stays for `deletedVolumeRetention`. */
+export interface RetainedVolume {
+  readonly volume: string;
+  /** `namespace/name`. */
+  readonly claim?: string;
+  /** In milliseconds. Absent if the claim's deletion has not been recorded with the data yet. */
+  readonly deletedAt?: number;
+}
+
+/** Sorted by volume. It includes claims that are being deleted, because their data is recorded as retained only seconds later. */
+export async function listRetainedVolumes(client: ObjectClient): Promise<RetainedVolume[]> {
+  // A PersistentVolume goes only after its data is recorded as retained, so this order misses no volume.
+  const { items: persistentVolumes } = await client.list(resources.persistentVolumes);
+  const { items: claims } = await client.list(resources.persistentVolumeClaims);
+  const facts = await readClaimFacts(client);
+  const liveUids = new Set(claims.flatMap(({ metadata }) => (metadata?.deletionTimestamp ? [] : [metadata?.uid])));
+  const ownVolumes = new Set([
+    ...Object.values(facts.localRecords).flatMap((records) => Object.keys(records)),
+    ...facts.replicatedVolumes.flatMap(({ metadata, spec }) => (spec.isDeleted ? [] : metadata.name)),
+  ]);
+  const retained = new Map<string, RetainedVolume>();
+  for (const { metadata: { name: volume = '' } = {}, spec = {} } of persistentVolumes) {
+    const { uid, namespace, name } = spec.claimRef ?? {};
+    const hasLostClaim = uid !== undefined && !liveUids.has(uid);
+    if (hasLostClaim && spec.persistentVolumeReclaimPolicy === 'Delete' && ownVolumes.has(volume))
+      retained.set(volume, { volume, claim: `${namespace}/${name}` });
+  }
+  for (const { state, volume, claim, deletedAt = '' } of findUnclaimedData(facts))
+    if (state === 'deleted') retained.set(volume, { volume, claim, deletedAt: Date.parse(deletedAt) });
+  return [...retained.values()].sort((a, b) => a.volume.localeCompare(b.volume));
+}
