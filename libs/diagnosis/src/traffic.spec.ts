@@ -309,6 +309,7 @@ describe('protocols', () => {
   it('only warns of a declared protocol while no inspection has shown that the port fails', () => {
     const known = snapshot([pod('web', declaring('TCP')), service({ ports: [udp] })]);
     expect(diagnose(known)).toMatchObject([{ id: 'service-protocol-mismatch', severity: 'warning' }]);
+    expect(diagnose({ ...known, inspect: () => ({}) })).toMatchObject([{ severity: 'warning' }]);
     expect(diagnose({ ...known, inspect: () => tcpOnly })).toMatchObject([{ severity: 'critical' }]);
   });
 

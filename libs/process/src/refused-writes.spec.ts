@@ -19,22 +19,21 @@ it('ignores conflicts and events, and forgets writes that are not retried', asyn
   writes.responded('dns', lease, 409, denied);
   writes.responded('dns', { method: 'POST', path: '/api/v1/namespaces/a/events' }, 500, denied);
   expect(writes.list()).toEqual([]);
-  writes.failed('dns', lease, 'timed out');
+  writes.responded('dns', lease, 500, denied);
+  expect(writes.list()).toHaveLength(1);
   await clock.advance(60_000);
   expect(writes.list()).toEqual([]);
 });
 
-it('forgets the failures of an outage when another write is accepted, unless they recur', () => {
+it('leaves out the failures of an outage, but not a write that keeps failing while others are accepted', () => {
   const writes = new RefusedWrites(new FakeClock());
   const timedOut = { message: 'etcdserver: request timed out' };
   const acceptAnother = () => writes.responded('scheduler', { method: 'PUT', path: '/leases/b' }, 200, {});
   writes.responded('dns', lease, 500, timedOut);
   writes.failed('dns', lease, 'timed out');
   writes.responded('nodes', lease, 403, { message: 'exceeded quota' });
-  expect(writes.list()).toHaveLength(2);
-  acceptAnother();
   expect(writes.list()).toEqual(['nodes: PATCH /leases/a: exceeded quota']);
-  writes.failed('dns', lease, 'timed out');
   acceptAnother();
+  writes.failed('dns', lease, 'timed out');
   expect(writes.list()).toContain('dns: PATCH /leases/a: timed out');
 });

@@ -51,12 +51,10 @@ export class RefusedWrites {
     this.writes.set(key, { user, text, at: this.clock.monotonic(), acceptedBefore: this.accepted, isRefused });
   }
 
-  /** The latest refused write of each user. A write that failed in an outage is left out once the API has accepted another. */
+  /** The latest refused write of each user. Writes that merely failed in an outage are left out. */
   list(): string[] {
     const since = this.clock.monotonic() - forgetAfterMs;
-    const recent = [...this.writes.values()].filter(
-      ({ at, isRefused, acceptedBefore }) => at > since && (isRefused || acceptedBefore === this.accepted),
-    );
+    const recent = [...this.writes.values()].filter(({ at, isRefused }) => at > since && isRefused);
     const byUser = new Map(recent.map(({ user, text }) => [user, text]));
     return [...byUser].map(([user, text]) => `${user.replace('system:serviceaccount:kube-system:', '')}: ${text}`);
   }

@@ -14,7 +14,7 @@ export const chineseClusterProblems = {
   },
   'component-writes-refused': {
     summary: 'API 拒绝了某个组件的写入，该组件会持续重试。',
-    nextStep: '如果错误中提到 Webhook、策略或配额，请更正或移除它；否则请检查存储。',
+    nextStep: '请更正或移除拒绝该写入的 Webhook、策略或配额。',
   },
   'gateway-down': {
     summary: '该 API 服务器没有响应。{total} 个中有 {responding} 个正常。',

@@ -3,7 +3,7 @@ import { formatRef, refOf } from '../problem';
 import { type ClusterView, formatLabels, maximumHintCandidates, nameOf, namespaceOf } from '../cluster-view';
 import { type Context, type Finding, problem, quote, type RuleResult } from '../finding';
 import { likelyName, nearName, nearSelector } from '../near-names';
-import { endpointOf, listensOn } from '../observations';
+import { endpointOf, listensOn, socketsOf } from '../observations';
 import {
   configuredPorts,
   declaredPorts,
@@ -182,7 +182,8 @@ function portProblem(
   const hasTwin = service.spec?.ports?.some((other) => other !== port && other.port === port.port);
   if (protocols.length > 0 && !protocols.includes(protocol) && !hasTwin && !isServed(context, service, port)) {
     // A port that is named by its number works if only the declaration is wrong, which takes an inspection to find out.
-    const mayWork = typeof targetPort === 'number' && !view.snapshot.isSimulated && view.snapshot.inspect === undefined;
+    const mayWork =
+      typeof targetPort === 'number' && !view.snapshot.isSimulated && !isInspected(context, service, port);
     return problem(
       'service-protocol-mismatch',
       { protocol, port: targetPort, declared: protocols[0] ?? '' },
@@ -217,6 +218,11 @@ function portProblem(
 function isServed(context: Context, service: Of<'Service'>, port: ServicePort): boolean {
   const endpoint = typeof port.targetPort === 'string' ? undefined : endpointOf(context, service, port);
   return endpoint !== undefined && listensOn(context.view, endpoint, endpoint.port, endpoint.protocol);
+}
+
+function isInspected(context: Context, service: Of<'Service'>, port: ServicePort): boolean {
+  const endpoint = endpointOf(context, service, port);
+  return endpoint !== undefined && socketsOf(context.view, endpoint, endpoint.protocol) !== undefined;
 }
 
 /** The ports that the containers declare. If they declare none, the ports in their commands and web probes. */

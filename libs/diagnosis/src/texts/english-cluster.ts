@@ -21,7 +21,7 @@ export const englishClusterProblems = {
   },
   'component-writes-refused': {
     summary: 'The API refuses a write of a component, which keeps trying.',
-    nextStep: 'If the error names a webhook, a policy or a quota, correct or remove it. Otherwise check the store.',
+    nextStep: 'Correct or remove the webhook, policy or quota that refuses it.',
   },
   'gateway-down': {
     summary: 'The gateway does not respond. {responding} of {total} gateways do.',
