@@ -1,7 +1,11 @@
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
+import { localPath, volumeAnnotations } from '#volumes';
+import { replicated } from '#volumes/replicated';
 import { readClaimFacts } from './read-claim-facts';
 import { findUnclaimedData } from './unclaimed-data';
+
+const ownProvisioners: readonly string[] = [localPath.provisioner, replicated.driver];
 
 /** The data of a deleted claim, which stays for `deletedVolumeRetention`. */
 export interface RetainedVolume {
@@ -19,15 +23,13 @@ export async function listRetainedVolumes(client: ObjectClient): Promise<Retaine
   const { items: claims } = await client.list(resources.persistentVolumeClaims);
   const facts = await readClaimFacts(client);
   const liveUids = new Set(claims.flatMap(({ metadata }) => (metadata?.deletionTimestamp ? [] : [metadata?.uid])));
-  const ownVolumes = new Set([
-    ...Object.values(facts.localRecords).flatMap((records) => Object.keys(records)),
-    ...facts.replicatedVolumes.flatMap(({ metadata, spec }) => (spec.isDeleted ? [] : metadata.name)),
-  ]);
   const retained = new Map<string, RetainedVolume>();
-  for (const { metadata: { name: volume = '' } = {}, spec = {} } of persistentVolumes) {
+  for (const { metadata = {}, spec = {} } of persistentVolumes) {
+    const { name: volume = '', annotations = {} } = metadata;
     const { uid, namespace, name } = spec.claimRef ?? {};
     const hasLostClaim = uid !== undefined && !liveUids.has(uid);
-    if (hasLostClaim && spec.persistentVolumeReclaimPolicy === 'Delete' && ownVolumes.has(volume))
+    const isOwn = ownProvisioners.includes(annotations[volumeAnnotations.provisionedBy] ?? '');
+    if (hasLostClaim && spec.persistentVolumeReclaimPolicy === 'Delete' && isOwn)
       retained.set(volume, { volume, claim: `${namespace}/${name}` });
   }
   for (const { state, volume, claim, deletedAt = '' } of findUnclaimedData(facts))
