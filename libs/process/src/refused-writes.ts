@@ -15,7 +15,7 @@ interface FailedWrite {
   readonly at: number;
   /** How many writes the API had accepted when this one failed. */
   readonly acceptedBefore: number;
-  /** Admission has refused it, or it has failed again although the API accepts other writes. */
+  /** True if the API rejected the write (4xx, or a webhook's error), or if a retry failed while other writes succeeded. */
   readonly isRefused: boolean;
 }
 
@@ -51,7 +51,7 @@ export class RefusedWrites {
     this.writes.set(key, { user, text, at: this.clock.monotonic(), acceptedBefore: this.accepted, isRefused });
   }
 
-  /** The latest refused write of each user. Writes that merely failed in an outage are left out. */
+  /** The latest refused write of each user. It omits writes that failed only because the API or the store was unavailable. */
   list(): string[] {
     const since = this.clock.monotonic() - forgetAfterMs;
     const recent = [...this.writes.values()].filter(({ at, isRefused }) => at > since && isRefused);

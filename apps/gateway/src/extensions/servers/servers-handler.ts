@@ -27,7 +27,7 @@ import { forward } from '../proxy/forward';
 
 /** The supervisor has few connections. Teams together cannot take those of the users with cluster-wide rights. */
 const maxPending = { forClusterWide: 32, forNamespace: 8, forAllNamespaces: 48 };
-/** A supervisor needs up to 20 s while other machines are down. */
+/** Timeout for the supervisor's list of problems. Collecting it takes up to 20 s while other machines are down. */
 const PROBLEMS_MS = scaleTimeout(25_000);
 /** The gateway outlives a restart of its supervisor, whose port is closed for a few seconds then. */
 const restartPolling = { timeoutMs: scaleTimeout(10_000), intervalMs: 500 };

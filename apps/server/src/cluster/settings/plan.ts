@@ -3,7 +3,7 @@ import { parsers } from '#process';
 import { type ClusterConfig, keys } from '../../../../composition';
 import { type RetainedVolume } from '../../volumes/unclaimed/retained-volumes';
 
-/** The settings that say how long data is kept, each with what a lower value deletes. */
+/** For each retention setting, a function that describes the data that is deleted if the setting is lowered to `value`. */
 const retentions: Readonly<Record<string, (value: string) => string>> = {
   backupRetention: (count) => `any backups beyond the newest ${count}, when the next backup is complete`,
   storeBackupRetention: (count) => `any backups of the store beyond a server's newest ${count}, with its next one`,
@@ -18,7 +18,7 @@ export const volumeRetentionKey = 'deletedVolumeRetention';
 export interface SettingsFacts {
   readonly servers: readonly string[];
   readonly current: ClusterConfig;
-  /** The new values, by key. Null returns a key to its default. */
+  /** The new values, by their key in `cluster.yaml`. Null resets the setting to its default. */
   readonly texts: Readonly<Record<string, string | null>>;
   /** Needed only if the change lowers `volumeRetentionKey`. */
   readonly retained: readonly RetainedVolume[];
@@ -34,7 +34,7 @@ export function findLoweredRetentions({ current, texts }: Pick<SettingsFacts, 'c
   );
 }
 
-/** Changes settings on all servers. It names no values but those of retentions, because others may be secrets. */
+/** The plan of `nestor server config set` and `unset`. It prints only retention values, because other values may be secrets. */
 export function planSettingsChange(facts: SettingsFacts): Plan {
   const { servers, texts } = facts;
   const deletes = findLoweredRetentions(facts).flatMap((path): Deletion[] =>
@@ -67,7 +67,7 @@ function textOrDefault(path: string, text: string | null | undefined): string {
   return text ?? String(keys.get(path)!.setting.default);
 }
 
-/** A count, or a duration in milliseconds. */
+/** Parses a retention setting, or its default if `text` is absent. The result is a number of backups, or milliseconds. */
 function parseRetention(path: string, text: string | null | undefined): number {
   const { setting } = keys.get(path)!;
   return Number(parsers[setting.kind](textOrDefault(path, text), setting));

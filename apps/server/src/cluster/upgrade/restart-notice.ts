@@ -9,17 +9,17 @@ const EXPECTED_SECONDS = scaleTimeout(120);
 const WRITE_MS = scaleTimeout(3_000);
 const KEY = 'restarted-server';
 
-/** An upgrade or a change of settings that is running. */
+/** A restart of the servers, one at a time, that an upgrade or a change of settings is carrying out. */
 export interface RollingRestart {
-  /** The server on which the command runs. */
+  /** The server on which `nestor upgrade` or `nestor server config` is running. */
   readonly from: string;
-  /** The server that the command has restarted last, if that was recently. */
+  /** The server that was restarted last. Absent if no restart was announced within `EXPECTED_SECONDS`. */
   readonly server?: string;
 }
 
 /**
  * Records in the store that a server is about to restart, so that the status does not call it lost.
- * A restart may be the cure for a store that is full or down. It then goes on without the notice.
+ * Errors of the store are ignored, because the restart may be what repairs a store that is full or down.
  */
 export async function announceRestart(local: LocalServer, server: string): Promise<void> {
   const store = await connectToMembers(local, readKnownServers(local.directory, local.self));

@@ -92,7 +92,7 @@ class ServerProblemFinder {
     for (const problem of section.causes ?? readOlderProblems(machine, section)) {
       const { process, task, key: setting } = problem.params;
       const key = prefix + [problem.id, problem.object.name, process ?? task ?? setting ?? []].flat().join('/');
-      // A supervisor that has just started does not know yet whether its member votes.
+      // A supervisor that has just started reports its store member as a Raft learner until it has read the member list.
       if (problem.id === 'server-not-voting' && this.facts.isStarting(machine)) {
         this.unchecked.push(key);
         continue;

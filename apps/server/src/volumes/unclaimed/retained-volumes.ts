@@ -12,7 +12,7 @@ export interface RetainedVolume {
   readonly volume: string;
   /** `namespace/name`. */
   readonly claim?: string;
-  /** In milliseconds. Absent if the claim's deletion has not been recorded with the data yet. */
+  /** When the claim was deleted, in milliseconds since the epoch. Absent while the deletion is still in progress. */
   readonly deletedAt?: number;
 }
 
