@@ -29,7 +29,7 @@ interface PlannedCommand<Facts, Outcome, Result> {
   /** `apply` sends the plan's digest to a server, which plans again. So `collect` is called only once. */
   readonly isCheckedByServer?: boolean;
   /** Scripts may compare this command's whole output. So only a plan with a question is printed, and only on a terminal or with `yes`. */
-  readonly isQuiet?: boolean;
+  readonly isQuiet?: boolean | ((plan: Plan) => boolean);
 }
 
 export class NotConfirmedError extends UserError {
@@ -73,7 +73,8 @@ export async function runPlan<Facts, Outcome extends Plan | Refusal, Result>(
     return command.apply(plan, facts);
   }
   const isForPerson = shown.question !== undefined && (dialog.isInteractive || flags.yes);
-  if (!command.isQuiet || isForPerson) dialog.say(formatPlan(shown));
+  const isQuiet = typeof command.isQuiet === 'function' ? command.isQuiet(shown) : command.isQuiet;
+  if (!isQuiet || isForPerson) dialog.say(formatPlan(shown));
   if (shown.question === undefined || !willAsk(dialog, flags, shown)) return command.apply(plan, facts);
   if (!(await dialog.confirm(shown.question))) throw new NotConfirmedError();
   if (command.isCheckedByServer) return command.apply(plan, facts);

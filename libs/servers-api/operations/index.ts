@@ -11,7 +11,7 @@ export type {
   VolumesRequest,
 } from './src/backups';
 export { dashboardTunnelPath, type DisksReport } from './src/machine';
-export type { RotationState, SettingsChange, SettingTexts } from './src/maintenance';
+export type { RetentionReport, RotationState, SettingsChange, SettingTexts } from './src/maintenance';
 export type {
   Admission,
   Applicant,

@@ -37,6 +37,18 @@ describe('one server', () => {
     await lab.waitUntilHealthy('host1');
   });
 
+  it('names what the undo of a raised retention deletes, and keeps the retention if the command is run again', async () => {
+    const raise = 'nestor server config set components.gateway.AUDIT_LOG_MAXAGE=900';
+    const killed = lab.start('host1', `exec ${raise}`);
+    await killed.printed(/Restarting/);
+    await killed.stop('SIGKILL');
+    const namesLogs = /audit logs that are older than 366 days[^]*Nothing was changed/;
+    expect(await sh('nestor server config set logLevel=debug --dry-run')).toMatch(namesLogs);
+    expect(await sh('nestor server config undo --dry-run')).toMatch(namesLogs);
+    expect(await sh(raise)).not.toMatch(/What is deleted|Restarting/);
+    await lab.waitUntilHealthy('host1');
+  });
+
   it('upgrades a worker that runs in the foreground', async () => {
     const command = `exec ${(await sh('nestor token create')).trim()}`;
     await expect(lab.sh('host2', `${command} --node-taint a=b`)).rejects.toThrow('must have the form');

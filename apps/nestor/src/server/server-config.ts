@@ -30,18 +30,10 @@ export function unsetSettings(paths: readonly string[], options: ConfigOptions):
 }
 
 /** `nestor server config undo`. */
-export async function undoSettings({ dataDir, timeout }: ConfigOptions): Promise<void> {
-  await new ClusterSettings(terminalDialog, dataDir, timeout).undo();
-  console.log('No server has an unfinished change.');
+export function undoSettings(options: ConfigOptions): Promise<void> {
+  return new ClusterSettings(terminalDialog, options.dataDir, options.timeout).undo(options);
 }
 
-async function changeSettings(assignments: readonly Assignment[], options: ConfigOptions): Promise<void> {
-  await new ClusterSettings(terminalDialog, options.dataDir, options.timeout).change(assignments, options);
-  if (options.dryRun) return;
-  const paths = assignments.map(([path]) => path);
-  console.log(`All servers have the new settings: ${paths.join(', ')}.`);
-  if (paths.some((path) => /^(clusterDomain|dualStack|components\.node-agent\..*)$/.test(path)))
-    console.log('Workers keep their settings; nestor node join --set changes them.');
-  if (paths.includes('overlay'))
-    console.log('The pods of each worker are cut off until you run its nestor node join again with the new --overlay.');
+function changeSettings(assignments: readonly Assignment[], options: ConfigOptions): Promise<void> {
+  return new ClusterSettings(terminalDialog, options.dataDir, options.timeout).change(assignments, options);
 }

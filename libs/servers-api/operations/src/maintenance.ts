@@ -16,6 +16,14 @@ export interface SettingsChange {
   readonly files: Readonly<Record<string, string>>;
 }
 
+/** The settings that limit how long, or how much, a server keeps data. */
+export interface RetentionReport {
+  /** The values in `cluster.yaml`. */
+  readonly saved: SettingTexts;
+  /** The values that an undo would write. Absent if the server has no unfinished change. */
+  readonly earlier?: SettingTexts;
+}
+
 const rotation = body<CaRotation>((z) => {
   const next = z.object({ certificatePem: z.string(), keyPem: z.string() });
   return z.object({
@@ -61,6 +69,15 @@ export const settings = {
     request: noBody,
     response: json<boolean>(),
   },
+  retentions: {
+    path: 'settings/retentions',
+    description: 'Reports the retention settings, and the values that an undo would give them.',
+    since: '0.4.0',
+    servedBy: ['server'],
+    callers: 'administrators',
+    request: noBody,
+    response: json<RetentionReport>(),
+  },
   check: {
     path: 'settings/check',
     description: 'Fails if the server could not run with a change.',
@@ -81,11 +98,14 @@ export const settings = {
   },
   undo: {
     path: 'settings/undo',
-    description: 'Writes the earlier values back, and reports whether the server needs a restart.',
+    description:
+      'Writes the earlier values back, apart from the keys in `except`, and reports whether the server needs a restart.',
     since: '0.2.0',
     servedBy: ['server'],
     callers: 'administrators',
-    request: noBody,
+    request: body<{ readonly except?: readonly string[] }>((z) =>
+      z.object({ except: z.optional(z.array(z.string())) }),
+    ),
     response: json<boolean>(),
   },
   commit: {

@@ -1,22 +1,30 @@
 import { asAdministrator, operate, readKnownServers, storeAddressOf, version } from '#cluster';
-import { systemClock, UserError } from '#machinery';
+import { errorMessage, systemClock, UserError } from '#machinery';
 import { type PlanFlags, runPlan } from '#plans';
 import { SettingsError } from '#process';
-import { operations, type SettingsChange } from '#servers-api/operations';
+import { operations, type SettingsChange, type SettingTexts } from '#servers-api/operations';
 import { StoreError } from '#store';
 import { type Dialog, withInterruption } from '#terminal';
 import { ClusterConfig, keys, readNamedFiles, readValues } from '../../../../composition';
 import { type LocalServer, readLocalServer } from '../../machine/local-server';
 import { quotaKey } from '../../machine/processes/server-status';
 import { withClusterLock } from '../../machine/store-lock';
+import { UnknownRequestError } from '../../machine/supervisor-client';
 import { restartedServers } from '../upgrade/restarted-servers';
 import { collectProblems, type RestartOptions, waitUntilHealthy } from '../upgrade/rolling-restart';
 import { checkNewVirtualAddress } from '../../machine/virtual-address/address-checks';
 import { listRetainedVolumes } from '../../volumes/unclaimed/retained-volumes';
 import { checkServerSettings, checkSupportedKeys } from './check-settings';
 import { fixedKeys } from './differences';
-import { findLoweredRetentions, planSettingsChange, volumeRetentionKey } from './plan';
-import { type ConfiguredCluster, rollingChange, undoChange } from './rolling-change';
+import {
+  findLoweredRetentions,
+  planSettingsChange,
+  planSettingsUndo,
+  type ServerRetentions,
+  type SettingsFacts,
+} from './plan';
+import { isRetention, volumeRetentionKey } from './retentions';
+import { type ConfiguredCluster, rollingChange, undoChange, waitForRestart } from './rolling-change';
 
 /** A key with its new value. Null removes the key. */
 type Assignment = readonly [path: string, text: string | null];
@@ -50,19 +58,44 @@ export class ClusterSettings {
       if (!states.some((state) => state.status === 'fulfilled' && state.value))
         await checkNewVirtualAddress(given, local.self);
     }
-    const change = { current: local.config, texts };
-    const lowered = findLoweredRetentions(change);
+    // The plan needs the retentions of a server that a killed command has left in the middle of its restart.
+    await withInterruption((signal) => waitForRestart(cluster, this.restartOptions(signal)));
     await runPlan(this.dialog, flags, {
-      collect: async () => {
-        const retained = lowered.includes(volumeRetentionKey)
-          ? await asAdministrator({ dataDir: this.dataDir }, listRetainedVolumes)
-          : [];
-        return { ...change, servers: cluster.servers, retained, now: systemClock.now() };
-      },
+      collect: () => this.collect(local, texts),
       plan: planSettingsChange,
-      apply: () => this.apply(local, cluster, paths),
-      isQuiet: lowered.length === 0,
+      apply: async () => {
+        await this.apply(local, cluster, paths);
+        this.dialog.say(describeOutcome(paths));
+      },
+      isQuiet: ({ question }) => question === undefined,
     });
+  }
+
+  private async collect(local: LocalServer, texts: SettingTexts): Promise<SettingsFacts> {
+    const { servers: names, ask } = restartedServers(local);
+    const servers = await Promise.all(
+      names.map((name) =>
+        ask(name, operations.settings.retentions, {}).then(
+          (report): ServerRetentions => ({ name, report }),
+          (error: unknown): ServerRetentions => ({
+            name,
+            failure:
+              error instanceof UnknownRequestError
+                ? 'it runs an earlier version; run nestor upgrade first'
+                : errorMessage(error),
+          }),
+        ),
+      ),
+    );
+    const facts = { servers, texts, now: systemClock.now() };
+    if (!findLoweredRetentions(facts).has(volumeRetentionKey)) return facts;
+    try {
+      return { ...facts, retained: await asAdministrator({ dataDir: this.dataDir }, listRetainedVolumes) };
+    } catch (error) {
+      // An undo must work while the API is down.
+      this.dialog.warn(`Note: the plan cannot name the deleted claims: ${errorMessage(error)}`);
+      return facts;
+    }
   }
 
   private async apply(local: LocalServer, cluster: ConfiguredCluster, paths: readonly string[]): Promise<void> {
@@ -77,8 +110,20 @@ export class ClusterSettings {
   }
 
   /** Undoes a change that was interrupted. */
-  async undo(): Promise<void> {
+  async undo(flags: PlanFlags): Promise<void> {
     const local = await readLocalServer(this.dataDir);
+    await runPlan(this.dialog, flags, {
+      collect: () => this.collect(local, {}),
+      plan: planSettingsUndo,
+      apply: async () => {
+        await this.applyUndo(local);
+        this.dialog.say('No server has an unfinished change.');
+      },
+      isQuiet: ({ question }) => question === undefined,
+    });
+  }
+
+  private async applyUndo(local: LocalServer): Promise<void> {
     await withInterruption(async (signal) => {
       const undo = (): Promise<void> => undoChange(configuredCluster(local), this.restartOptions(signal));
       await withClusterLock(local, 'upgrade', undo).catch((error: unknown) => {
@@ -127,6 +172,15 @@ function parseAssignments(assignments: readonly Assignment[]): ClusterConfig {
   }
 }
 
+function describeOutcome(paths: readonly string[]): string {
+  const lines = [`All servers have the new settings: ${paths.join(', ')}.`];
+  if (paths.some((path) => /^(clusterDomain|dualStack|components\.node-agent\..*)$/.test(path)))
+    lines.push('Workers keep their settings; nestor node join --set changes them.');
+  if (paths.includes('overlay'))
+    lines.push('The pods of each worker are cut off until you run its nestor node join again with the new --overlay.');
+  return lines.join('\n');
+}
+
 async function isStoreFull({ directory, self }: LocalServer): Promise<boolean> {
   const { errors } = await operate(storeAddressOf(directory, readKnownServers(directory, self)), (member) =>
     member.status(),
@@ -153,7 +207,10 @@ function configuredCluster(local: LocalServer, change: SettingsChange = { texts:
     },
     isChanging: (name) => ask(name, operations.settings.changing, {}),
     apply: (name) => ask(name, operations.settings.apply, change),
-    undo: (name) => ask(name, operations.settings.undo, {}),
+    undo: (name, keepsRetentions) =>
+      ask(name, operations.settings.undo, {
+        except: keepsRetentions ? Object.keys(change.texts).filter(isRetention) : [],
+      }),
     commit: (name) => ask(name, operations.settings.commit, {}),
   };
 }

@@ -1,61 +1,90 @@
-import { type Deletion, type Plan } from '#plans';
-import { parsers } from '#process';
-import { type ClusterConfig, keys } from '../../../../composition';
+import { type Deletion, type Plan, type Refusal, refuse } from '#plans';
+import { type RetentionReport, type SettingTexts } from '#servers-api/operations';
 import { type RetainedVolume } from '../../volumes/unclaimed/retained-volumes';
+import { parseRetention, pickRetentions, retentions, textOrDefault, volumeRetentionKey } from './retentions';
 
-/** For each retention setting, a function that describes the data that is deleted if the setting is lowered to `value`. */
-const retentions: Readonly<Record<string, (value: string) => string>> = {
-  backupRetention: (count) => `any backups beyond the newest ${count}, when the next backup is complete`,
-  storeBackupRetention: (count) => `any backups of the store beyond a server's newest ${count}, with its next one`,
-  'components.logs.LOGS_RETENTION': (age) => `the stored log lines that are older than ${age}`,
-  'components.dashboard.EVENT_RETENTION': (age) => `the dashboard's events that are older than ${age}`,
-  'components.dashboard.CHANGE_RETENTION': (age) => `the entries of the change history that are older than ${age}`,
-  'components.dashboard.METRICS_RETENTION': (age) => `the recorded usage of pods and nodes that is older than ${age}`,
-};
-
-export const volumeRetentionKey = 'deletedVolumeRetention';
+export interface ServerRetentions {
+  readonly name: string;
+  /** Absent if the server did not answer, or its version cannot report retentions. */
+  readonly report?: RetentionReport;
+  /** Why there is no report. */
+  readonly failure?: string;
+}
 
 export interface SettingsFacts {
-  readonly servers: readonly string[];
-  readonly current: ClusterConfig;
-  /** The new values, by their key in `cluster.yaml`. Null resets the setting to its default. */
-  readonly texts: Readonly<Record<string, string | null>>;
-  /** Needed only if the change lowers `volumeRetentionKey`. */
-  readonly retained: readonly RetainedVolume[];
+  readonly servers: readonly ServerRetentions[];
+  /** The new values, by their key in `cluster.yaml`. Null resets the setting to its default. Empty for an undo. */
+  readonly texts: SettingTexts;
+  /** Needed only if `volumeRetentionKey` gets lower. Absent if the API did not answer. */
+  readonly retained?: readonly RetainedVolume[];
   readonly now: number;
 }
 
-/** The keys of the change that make the cluster keep data for a shorter time. */
-export function findLoweredRetentions({ current, texts }: Pick<SettingsFacts, 'current' | 'texts'>): string[] {
-  return Object.keys(texts).filter(
-    (path) =>
-      (path === volumeRetentionKey || Object.hasOwn(retentions, path)) &&
-      parseRetention(path, texts[path]) < parseRetention(path, current.values.get(path)?.text),
-  );
+/**
+ * The retentions that get lower on at least one server, each with its lowest new value. Every command first undoes an unfinished change,
+ * so the earlier values count too, unless `texts` replaces them.
+ */
+export function findLoweredRetentions({
+  servers,
+  texts,
+}: Pick<SettingsFacts, 'servers' | 'texts'>): Map<string, string> {
+  const lowered = new Map<string, string>();
+  for (const { saved, earlier } of servers.flatMap(({ report }) => report ?? [])) {
+    for (const [path, text] of Object.entries(pickRetentions({ ...earlier, ...texts }))) {
+      const lowest = lowered.get(path);
+      const amount = parseRetention(path, text);
+      const isLowest = lowest === undefined || amount < parseRetention(path, lowest);
+      if (amount < parseRetention(path, saved[path]) && isLowest) lowered.set(path, textOrDefault(path, text));
+    }
+  }
+  return lowered;
 }
 
 /** The plan of `nestor server config set` and `unset`. It prints only retention values, because other values may be secrets. */
-export function planSettingsChange(facts: SettingsFacts): Plan {
+export function planSettingsChange(facts: SettingsFacts): Plan | Refusal {
   const { servers, texts } = facts;
-  const deletes = findLoweredRetentions(facts).flatMap((path): Deletion[] =>
-    path === volumeRetentionKey
-      ? listExpiringVolumes(facts)
-      : [{ what: retentions[path]!(textOrDefault(path, texts[path])) }],
-  );
+  const changing = servers.filter(({ report }) => report?.earlier !== undefined);
+  const lines = [
+    `Changes ${Object.keys(texts).join(', ')} in cluster.yaml on ${listNames(servers)}.`,
+    ...(changing.length > 0 ? [`Undoes the unfinished change on ${listNames(changing)} before that.`] : []),
+    'It first checks that all servers are healthy, and accept the values.',
+  ];
+  const silent = servers.filter(({ report }) => report === undefined);
+  if (silent.length === 0) return completePlan(facts, lines, 'Change the settings');
+  const causes = silent.map(({ name, failure }) => `\n  ${name}: ${failure}`).join('');
+  return refuse('server-silent', `cannot change the settings, and nothing was changed:${causes}`);
+}
+
+/** The plan of `nestor server config undo`. */
+export function planSettingsUndo(facts: SettingsFacts): Plan {
+  const changing = facts.servers.filter(({ report }) => report === undefined || report.earlier !== undefined);
+  if (changing.length === 0) return { kind: 'settings', lines: ['There is no unfinished change to undo.'] };
+  const line = `Gives cluster.yaml on ${listNames(changing)} the values from before an unfinished change.`;
+  return completePlan(facts, [line], 'Undo the change');
+}
+
+function completePlan(facts: SettingsFacts, lines: readonly string[], action: string): Plan {
+  const lowered = [...findLoweredRetentions(facts)];
+  const deletes = lowered.flatMap(([path, text]) => listDeletions(path, text, facts));
+  const silent = facts.servers.filter(({ report }) => report === undefined);
+  const question = deletes.length > 0 ? `${action}, and delete this data?` : `${action}, although it may delete data?`;
   return {
     kind: 'settings',
     lines: [
-      `Changes ${Object.keys(texts).join(', ')} in cluster.yaml on ${servers.join(', ')}.`,
-      'It first checks that all servers are healthy, and accept the values.',
+      ...lines,
+      ...lowered.map(([path, text]) => `Lowers ${path} to ${text}, which also applies to data from now on.`),
       'If the change needs it, one server at a time restarts. Pods keep running.',
     ],
+    notes: silent.map(({ name, failure }) => `${name} did not report its retentions: ${failure}`),
     deletes,
-    ...(deletes.length > 0 && { question: 'Change the settings, and delete this data?' }),
+    unknown: silent.map(({ name }) => `whether a retention gets lower on ${name}`),
+    ...(deletes.length + silent.length > 0 && { question }),
   };
 }
 
-function listExpiringVolumes({ retained, texts, now }: SettingsFacts): Deletion[] {
-  const limit = now - parseRetention(volumeRetentionKey, texts[volumeRetentionKey]);
+function listDeletions(path: string, text: string, { retained, now }: SettingsFacts): Deletion[] {
+  if (path !== volumeRetentionKey || retained === undefined) return [{ what: retentions[path]!.describe(text) }];
+  const limit = now - parseRetention(path, text);
   return retained
     .filter(({ deletedAt = now }) => deletedAt <= limit)
     .map(({ claim = 'of unknown name', volume }) => ({
@@ -63,12 +92,6 @@ function listExpiringVolumes({ retained, texts, now }: SettingsFacts): Deletion[
     }));
 }
 
-function textOrDefault(path: string, text: string | null | undefined): string {
-  return text ?? String(keys.get(path)!.setting.default);
-}
-
-/** Parses a retention setting, or its default if `text` is absent. The result is a number of backups, or milliseconds. */
-function parseRetention(path: string, text: string | null | undefined): number {
-  const { setting } = keys.get(path)!;
-  return Number(parsers[setting.kind](textOrDefault(path, text), setting));
+function listNames(servers: readonly ServerRetentions[]): string {
+  return servers.map(({ name }) => name).join(', ');
 }

@@ -17,7 +17,8 @@ export interface ConfiguredCluster extends RestartedCluster {
   check(server: string): Promise<void>;
   /** `apply` and `undo` edit the file, and resolve with whether the server needs a restart. */
   apply(server: string): Promise<boolean>;
-  undo(server: string): Promise<boolean>;
+  /** @param keepsRetentions leaves the retentions that the new change sets as they are */
+  undo(server: string, keepsRetentions: boolean): Promise<boolean>;
   /** Forgets the earlier values. */
   commit(server: string): Promise<void>;
 }
@@ -36,9 +37,9 @@ export async function rollingChange(cluster: ConfiguredCluster, options: Restart
     if (problems.length > 0)
       throw new UserError(`cannot change the settings, and nothing was changed:\n  ${problems.join('\n  ')}`);
   };
-  await waitForRestart(cluster, options);
   refuseIf(await collectProblems(servers, (server) => cluster.check(server).then(() => [])));
-  await undoChange(cluster, options);
+  // A retention that went back, if only until this change sets it again, would delete data.
+  await undoChange(cluster, options, { keepsRetentions: true });
   refuseIf(await collectProblems(servers, async (server) => (await cluster.health(server)).problems));
   const queue = await withLeaderLast(cluster, servers);
   for (const [index, server] of queue.entries()) {
@@ -57,7 +58,7 @@ export async function rollingChange(cluster: ConfiguredCluster, options: Restart
 }
 
 /** A command that was killed may have left a server in the middle of its restart. The next request reports one that stays down. */
-async function waitForRestart(cluster: ConfiguredCluster, { clock, signal }: RestartOptions): Promise<void> {
+export async function waitForRestart(cluster: ConfiguredCluster, { clock, signal }: RestartOptions): Promise<void> {
   const findSilent = () => collectProblems(cluster.servers, (server) => cluster.isChanging(server).then(() => []));
   await pollUntil(
     clock,
@@ -70,7 +71,11 @@ async function waitForRestart(cluster: ConfiguredCluster, { clock, signal }: Res
  * Gives the servers the values from before an unfinished change. A server that fails does not stop the others.
  * @throws UserError
  */
-export async function undoChange(cluster: ConfiguredCluster, options: RestartOptions): Promise<void> {
+export async function undoChange(
+  cluster: ConfiguredCluster,
+  options: RestartOptions,
+  { keepsRetentions = false } = {},
+): Promise<void> {
   const needsRestart = new Map<string, boolean>();
   const broken = new Set<string>();
   const healthProblems = (server: string): Promise<string[]> =>
@@ -78,7 +83,7 @@ export async function undoChange(cluster: ConfiguredCluster, options: RestartOpt
   const problems = await collectProblems(cluster.servers, async (server) => {
     if (!(await cluster.isChanging(server))) return [];
     options.say(`Undoing the unfinished change on ${server}`);
-    needsRestart.set(server, await cluster.undo(server));
+    needsRestart.set(server, await cluster.undo(server, keepsRetentions));
     if ((await healthProblems(server)).length > 0) broken.add(server);
     return [];
   });

@@ -1,5 +1,5 @@
 import { Controller, Module } from '@nestjs/common';
-import { operations, type SettingsChange } from '#servers-api/operations';
+import { operations, type RetentionReport, type SettingsChange } from '#servers-api/operations';
 import { Operation } from '../../machine/api/operation';
 import { SettingsService } from './settings.service';
 
@@ -11,6 +11,11 @@ class SettingsController {
   @Operation(operations.settings.changing)
   changing(): boolean {
     return this.settings.isChanging();
+  }
+
+  @Operation(operations.settings.retentions)
+  retentions(): Promise<RetentionReport> {
+    return this.settings.reportRetentions();
   }
 
   @Operation(operations.settings.check)
@@ -25,8 +30,8 @@ class SettingsController {
   }
 
   @Operation(operations.settings.undo)
-  async undo(): Promise<boolean> {
-    await this.settings.undo();
+  async undo({ except = [] }: { readonly except?: readonly string[] }): Promise<boolean> {
+    await this.settings.undo(except);
     return this.settings.pendingKeys().length > 0;
   }
 

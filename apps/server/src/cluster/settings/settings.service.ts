@@ -8,7 +8,7 @@ import { createProblem, machineRef } from '#diagnosis';
 import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from '#host';
 import { errorMessage, ignoring, UserError } from '#machinery';
 import { SettingsError } from '#process';
-import { type SettingsChange, type SettingTexts } from '#servers-api/operations';
+import { type RetentionReport, type SettingsChange, type SettingTexts } from '#servers-api/operations';
 import { volumePools } from '#volumes/replicated';
 import { checkConfig, ClusterConfig, keys, readConfigFile, readNamedFiles, type Values } from '../../../../composition';
 import { locationOptionsOf, withLocation } from '../../backups/open-location';
@@ -23,6 +23,7 @@ import { checkVirtualAddress } from '../../machine/virtual-address/address-check
 import { checkPool, hasPool, removePool } from '../../volumes/pool/pool-files';
 import { checkServerSettings } from './check-settings';
 import { type SettingsDetails } from './differences';
+import { pickRetentions } from './retentions';
 
 const digest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 12);
 
@@ -57,6 +58,13 @@ export class SettingsService {
 
   isChanging(): boolean {
     return existsSync(this.undoFile);
+  }
+
+  async reportRetentions(): Promise<RetentionReport> {
+    const { values } = readConfigFile(this.local.directory);
+    const saved = Object.fromEntries([...values].map(([path, { text }]) => [path, text]));
+    const earlier = await this.readEarlierValues();
+    return { saved: pickRetentions(saved), earlier: earlier && pickRetentions(earlier) };
   }
 
   /** The keys whose values in the file take effect only after a restart. Backups read the file each time. */
@@ -107,9 +115,13 @@ export class SettingsService {
     await this.write(await copyFiles(change, this.local.directory.settingFiles));
   }
 
-  /** Puts the earlier values back, and keeps other edits of the file. It can be repeated until `commit`. */
-  async undo(): Promise<void> {
-    await this.write(JSON.parse((await readPrivateFile(this.undoFile)) ?? '{}') as SettingTexts);
+  /**
+   * Puts the earlier values back, and keeps other edits of the file. It can be repeated until `commit`.
+   * @param except keys that keep their present value
+   */
+  async undo(except: readonly string[]): Promise<void> {
+    const earlier = Object.entries((await this.readEarlierValues()) ?? {});
+    await this.write(Object.fromEntries(earlier.filter(([path]) => !except.includes(path))));
   }
 
   async commit(): Promise<void> {
@@ -122,6 +134,12 @@ export class SettingsService {
       ignoring(client.delete(volumePools, { namespace: '', name: self.name }), 'NotFound'),
     );
     await removePool(directory);
+  }
+
+  /** Undefined if there is no unfinished change. */
+  private async readEarlierValues(): Promise<SettingTexts | undefined> {
+    const text = await readPrivateFile(this.undoFile);
+    return text === undefined ? undefined : (JSON.parse(text) as SettingTexts);
   }
 
   private async checkNewDomain(config: ClusterConfig, domain: string): Promise<void> {

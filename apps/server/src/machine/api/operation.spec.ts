@@ -175,6 +175,7 @@ const cases: Readonly<Record<string, Case>> = {
   },
   'settings/check': change,
   'settings/apply': change,
+  'settings/undo': { body: { except: ['backupRetention'] }, invalid: [['except', 'backupRetention']] },
   'volumes/measure': { body: { localVolume: 'pvc-1' }, invalid: [['localVolume', '../pvc-1']] },
   'volumes/offers': {
     body: { pass: -1 },
