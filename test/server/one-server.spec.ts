@@ -125,6 +125,7 @@ describe('the commands of docs/start/one-server.md', () => {
       );
     }
     await expect(onLaptop('nestor image rm shop --context prod')).rejects.toThrow('deployment/shop uses');
+    expect(await onLaptop('nestor image prune --all --dry-run --context prod')).toMatch(/Kept \S*shop[^]*dry run/);
     await lab.waitUntilHealthy('host2');
   });
 

@@ -42,6 +42,8 @@ export interface DeleteOptions {
   readonly gracePeriodSeconds?: number;
   readonly propagationPolicy?: 'Orphan' | 'Background' | 'Foreground';
   readonly preconditions?: { readonly uid?: string; readonly resourceVersion?: string };
+  /** The request passes admission, and deletes nothing. */
+  readonly dryRun?: readonly ['All'];
 }
 
 export type PatchType = 'json' | 'merge' | 'strategic' | 'apply';

@@ -16,3 +16,4 @@ export { formatSize, type ImageReporter, type Progress } from './src/image-repor
 export { buildForPlatforms } from './src/platform-builds';
 export { withPrivateTags } from './src/private-tags';
 export { restartWorkloads } from './src/restart-workloads';
+export { type RemovalConfirmation, runRemoval } from './src/removal-plan';

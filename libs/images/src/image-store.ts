@@ -221,10 +221,17 @@ export class ImageStore {
   }
 
   /**
-   * Removes unused images without names, and layers and blobs without an image. @param all also removes unused images with names
+   * Removes unused images without names, and layers and blobs without an image.
+   * @param all also removes unused images with names
+   * @param onlyIds keeps the images with other IDs
    */
-  prune(all = false): Promise<Pruned> {
-    return this.reclaimer.prune(all);
+  prune(all = false, onlyIds?: readonly string[]): Promise<Pruned> {
+    return this.reclaimer.prune(all, onlyIds);
+  }
+
+  /** The images that `prune` would remove now. */
+  listPrunable(all: boolean): Promise<readonly Pick<ImageStatus, 'id' | 'tags'>[]> {
+    return this.reclaimer.listPrunable(all);
   }
 
   /**

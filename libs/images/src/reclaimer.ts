@@ -27,6 +27,11 @@ export interface ReclaimerOptions {
   readonly layers: LayerStore;
 }
 
+function isPrunable({ users, isPinned, tags, digests }: ImageRecord, all: boolean): boolean {
+  const hasName = tags.length + digests.length > 0;
+  return users.length === 0 && !isPinned && (all || !hasName);
+}
+
 /** Removes images, and layers and blobs that no image needs. */
 export class Reclaimer {
   constructor(private readonly options: ReclaimerOptions) {}
@@ -49,10 +54,13 @@ export class Reclaimer {
     });
   }
 
-  async prune(all: boolean): Promise<Pruned> {
-    const isWanted = ({ users, isPinned, tags, digests }: ImageRecord): boolean =>
-      users.length > 0 || isPinned || (!all && tags.length + digests.length > 0);
-    const removed = await this.removeImages((images) => images.filter(isWanted));
+  async listPrunable(all: boolean): Promise<readonly ImageRecord[]> {
+    return (await this.options.catalog.read()).filter((image) => isPrunable(image, all));
+  }
+
+  async prune(all: boolean, onlyIds?: readonly string[]): Promise<Pruned> {
+    const isRemoved = (image: ImageRecord): boolean => isPrunable(image, all) && (onlyIds?.includes(image.id) ?? true);
+    const removed = await this.removeImages((images) => images.filter((image) => !isRemoved(image)));
     return { images: removed.images, freedBytes: removed.freedBytes + (await this.sweep()) };
   }
 

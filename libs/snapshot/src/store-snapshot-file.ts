@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import {
@@ -8,10 +9,35 @@ import {
   toUserError,
   verifiedSnapshot,
 } from '#cluster';
+import { type Plan, type PlanDialog, type PlanFlags, runPlan } from '#plans';
 import { draftFile, removeAbandonedDrafts } from './snapshot-files';
 
-/** Downloads a snapshot of the store, and returns its size in bytes. The file appears only complete and verified. */
-export async function saveStoreSnapshot(file: string, options: StoreConnectionOptions): Promise<number> {
+/**
+ * Downloads a snapshot of the store. The file appears only complete and verified.
+ * @returns its size in bytes, or undefined after a dry run
+ */
+export function saveStoreSnapshot(
+  dialog: PlanDialog,
+  file: string,
+  options: StoreConnectionOptions & PlanFlags,
+): Promise<number | undefined> {
+  return runPlan(dialog, options, {
+    collect: async () => statSync(file, { throwIfNoEntry: false }),
+    plan: (existing): Plan => ({
+      kind: 'save-store-snapshot',
+      lines: [`Saves a snapshot of the store as ${file}.`],
+      ...(existing && {
+        deletes: [{ what: `the present content of ${file}, once the snapshot is complete` }],
+        reliesOn: existing.mtimeMs,
+        question: 'Replace the file?',
+      }),
+    }),
+    apply: () => saveFromStore(file, options),
+    isQuiet: true,
+  });
+}
+
+async function saveFromStore(file: string, options: StoreConnectionOptions): Promise<number> {
   const members = await findMembers(options);
   return members === undefined
     ? save(await snapshotOfCluster(options.dataDir), file)

@@ -5,7 +5,6 @@ import {
   type ImageLogins,
   type ImageStatus,
   parseReference,
-  type Pruned,
   type RegistryConfig,
 } from '#images';
 import {
@@ -15,11 +14,13 @@ import {
   formatSize,
   type ImageReporter,
   openArchive,
+  type RemovalConfirmation,
   requireImage,
   runBuild,
+  runRemoval,
   withArchives,
 } from '#images/build';
-import { errorMessage, UserError } from '#machinery';
+import { countOf, errorMessage, UserError } from '#machinery';
 import { RuntimeError } from '#runtime';
 import { runCommandInNamespace } from '../rootless/user-namespace';
 import {
@@ -39,6 +40,8 @@ export interface PullOptions {
   readonly plainHttp?: boolean;
   readonly skipTlsVerify?: boolean;
 }
+
+const absent = (image: string): Error => new UserError(`there is no image ${image}`);
 
 type Pull = (image: string, credentials?: ImageCredentials) => Promise<string>;
 
@@ -171,9 +174,35 @@ export class ClusterImages {
   }
 
   /** Removes tags, and each image whose last tag is removed. */
-  async remove(images: readonly string[]): Promise<void> {
+  async remove(images: readonly string[], confirmation: RemovalConfirmation): Promise<void> {
+    await runRemoval(confirmation, {
+      place: this.place,
+      collect: async () => {
+        const found: { name: string; id: string }[] = [];
+        for (const name of images) {
+          const status = await this.status(name);
+          if (status !== undefined) found.push({ name, id: status.id });
+          // A real run first removes the images that come before it, as Docker does.
+          else if (confirmation.flags.dryRun) throw absent(name);
+        }
+        return found;
+      },
+      identify: (image) => image,
+      apply: () => this.removeNow(images),
+    });
+  }
+
+  private get place(): string {
+    return this.isEngine ? this.runtime : "the cluster's runtime";
+  }
+
+  private status(image: string): Promise<ImageStatus | undefined> {
+    if (this.isEngine) return withEngine(this.directory, (engine) => engine.status(image));
+    return withStore(this.directory, this.reporter.startProgress(), (store) => store.status(image));
+  }
+
+  private async removeNow(images: readonly string[]): Promise<void> {
     const { directory, runtime, reporter } = this;
-    const absent = (image: string): Error => new UserError(`there is no image ${image}`);
     if (this.isEngine) {
       return withEngine(directory, async (engine) => {
         for (const image of images) {
@@ -193,14 +222,25 @@ export class ClusterImages {
   }
 
   /** Removes untagged images, and with `isAll` every image that no container uses. */
-  async prune(isAll: boolean): Promise<Pruned> {
-    const { directory, runtime } = this;
+  async prune(isAll: boolean, confirmation: RemovalConfirmation): Promise<void> {
+    const { directory, runtime, reporter } = this;
     if (this.isEngine) {
       throw new UserError(
         `this cluster shares the images of ${runtime} with all its other uses, so none was removed. To prune them all: ${runtime} image prune`,
       );
     }
-    return withStore(directory, this.reporter.startProgress(), (store) => store.prune(isAll));
+    await runRemoval(confirmation, {
+      place: this.place,
+      collect: () => withStore(directory, reporter.startProgress(), (store) => store.listPrunable(isAll)),
+      identify: ({ id, tags }) => ({ name: tags.join(', ') || id, id }),
+      apply: async (planned) => {
+        const ids = planned.map(({ id }) => id);
+        const { images, freedBytes } = await withStore(directory, reporter.startProgress(), (store) =>
+          store.prune(isAll, ids),
+        );
+        reporter.say(`Removed ${countOf(images.length, 'image')}, ${formatSize(freedBytes)}`);
+      },
+    });
   }
 
   /** Tries each login of the machine, and then none. Rejects with the first refusal. */

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import { dataDirectory, hasNamespace } from '#cluster';
-import { dataDir, outputOption } from '../options/common-options';
+import { dataDir, outputOption, withPlanOptions } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 import { type BuildOptions } from './image';
 import { usesUploads } from './image-options';
@@ -71,14 +71,12 @@ export function addImageCommands(image: Command): void {
     .addOption(outputOption())
     .addOption(dataDir())
     .action(lazyCommand(async () => (await import('./image.js')).listImages));
-  image
-    .command('rm')
+  withPlanOptions(image.command('rm'))
     .description('remove tags, and images without tags that no container uses')
     .argument('<image...>', 'names or IDs')
     .addOption(dataDir())
     .action(lazyCommand(async () => (await import('./image.js')).removeImages));
-  image
-    .command('prune')
+  withPlanOptions(image.command('prune'))
     .description('remove untagged images, and unused layers')
     .addOption(dataDir())
     .option('--all', 'also remove tagged images that no container uses, except pinned ones', false)

@@ -15,8 +15,9 @@ import {
 } from '#images/build';
 import { shortId } from '#images/pins';
 import type { RemoteImages } from '#images/remote';
-import { countOf, UserError } from '#machinery';
-import { alignColumns, type OutputOptions, printJson } from '#terminal';
+import { UserError } from '#machinery';
+import { type PlanFlags } from '#plans';
+import { alignColumns, type OutputOptions, printJson, terminalDialog } from '#terminal';
 import { ClusterImages, type PullOptions } from '../../../local/images';
 import { type ImageOptions, usesUploads } from './image-options';
 import { terminalReporter } from './terminal-reporter';
@@ -135,18 +136,18 @@ function splitTag(name: string): [string, string] {
   return [name.slice(0, colon), name.slice(colon + 1)];
 }
 
-export async function removeImages(images: readonly string[], options: ImageOptions): Promise<void> {
+export async function removeImages(images: readonly string[], options: ImageOptions & PlanFlags): Promise<void> {
+  const confirmation = { dialog: terminalDialog, flags: options };
   const remote = await openRemote(options);
-  if (remote === undefined) await (await openLocal(options)).remove(images);
-  else await withCluster(remote.access, (client) => remote.remove(client, images));
+  if (remote === undefined) await (await openLocal(options)).remove(images, confirmation);
+  else await withCluster(remote.access, (client) => remote.remove(client, images, confirmation));
 }
 
-export async function pruneImages(options: ImageOptions & { readonly all: boolean }): Promise<void> {
+export async function pruneImages(options: ImageOptions & PlanFlags & { readonly all: boolean }): Promise<void> {
+  const confirmation = { dialog: terminalDialog, flags: options };
   const remote = await openRemote(options);
-  if (remote === undefined) {
-    const { images, freedBytes } = await (await openLocal(options)).prune(options.all);
-    console.log(`Removed ${countOf(images.length, 'image')}, ${formatSize(freedBytes)}`);
-  } else if (options.all) await withCluster(remote.access, (client) => remote.prune(client));
+  if (remote === undefined) await (await openLocal(options)).prune(options.all, confirmation);
+  else if (options.all) await withCluster(remote.access, (client) => remote.prune(client, confirmation));
   else
     console.log(
       'The servers remove unused earlier versions themselves. --all removes the names that no workload uses.',

@@ -81,7 +81,7 @@ function addMemberCommands(member: Command): void {
 }
 
 function addSnapshotCommands(snapshot: Command): void {
-  withStoreOptions(snapshot.command('save'))
+  withPlanOptions(withStoreOptions(snapshot.command('save')))
     .description('download a snapshot of a running store, and verify its checksum')
     .argument('<file>', 'output file; it is created only when the download is complete')
     .action(lazyCommand(async () => (await import('./store-snapshot.js')).saveSnapshot));

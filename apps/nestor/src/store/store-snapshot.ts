@@ -1,13 +1,15 @@
 import { resolve } from 'node:path';
 import { type StoreConnectionOptions, toUserError } from '#cluster';
 import { formatBytes, UserError } from '#machinery';
+import { type PlanFlags } from '#plans';
 import { saveStoreSnapshot } from '#snapshot';
 import { parseInitialCluster, restoreSnapshot, snapshotStatus } from '#store';
-import { type OutputOptions, printJson } from '#terminal';
+import { type OutputOptions, printJson, terminalDialog } from '#terminal';
 import { idOf } from './store-member';
 
-export async function saveSnapshot(file: string, options: StoreConnectionOptions): Promise<void> {
-  const size = await saveStoreSnapshot(file, options);
+export async function saveSnapshot(file: string, options: StoreConnectionOptions & PlanFlags): Promise<void> {
+  const size = await saveStoreSnapshot(terminalDialog, file, options);
+  if (size === undefined) return;
   console.log(`Snapshot saved at ${file}: ${formatBytes(size)}. It contains all Secrets: keep it private.`);
 }
 

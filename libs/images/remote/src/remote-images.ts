@@ -1,6 +1,15 @@
 import { type Readable } from 'node:stream';
-import { type ClusterAccess, type ObjectClient } from '#client';
-import { type Builder, formatSize, type ImageReporter, openArchive, withArchives, withScratch } from '#images/build';
+import { type ClusterAccess, type DeleteOptions, type ObjectClient } from '#client';
+import {
+  type Builder,
+  formatSize,
+  type ImageReporter,
+  openArchive,
+  type RemovalConfirmation,
+  runRemoval,
+  withArchives,
+  withScratch,
+} from '#images/build';
 import { shortId, taggedName, type UploadedImage, uploadedImages } from '#images/pins';
 import {
   machinePlatform,
@@ -67,33 +76,59 @@ export class RemoteImages {
     );
   }
 
-  /** Removes nothing if one of the names is unknown. */
-  async remove(client: ObjectClient, names: readonly string[]): Promise<void> {
-    const all = await this.read(client);
-    const images = names.map((name) => {
-      const found = all.find(({ spec }) => spec.image === taggedName(name));
-      if (found === undefined) throw new UserError(`the namespace ${this.namespace} has no image named ${name}`);
-      return found;
+  /** Removes nothing if one of the names is unknown, or in use. */
+  async remove(client: ObjectClient, names: readonly string[], confirmation: RemovalConfirmation): Promise<void> {
+    await this.removeFound(client, confirmation, async () => {
+      const all = await this.read(client);
+      const images = names.map((name) => {
+        const found = all.find(({ spec }) => spec.image === taggedName(name));
+        if (found === undefined) throw new UserError(`the namespace ${this.namespace} has no image named ${name}`);
+        return found;
+      });
+      for (const image of images) await this.delete(client, image, { dryRun: ['All'] });
+      return [...new Set(images)];
     });
-    for (const image of new Set(images)) await this.delete(client, image);
   }
 
   /** Removes the images that no workload uses. */
-  async prune(client: ObjectClient): Promise<void> {
-    for (const image of await this.read(client)) {
-      await this.delete(client, image).catch((error: unknown) => {
-        if (!hasReason(error, 'Conflict')) throw error;
-        this.reporter.say(`Kept ${image.spec.image}, which is in use`);
-      });
-    }
+  async prune(client: ObjectClient, confirmation: RemovalConfirmation): Promise<void> {
+    await this.removeFound(client, confirmation, async () => {
+      const unused: DeepReadonly<UploadedImage>[] = [];
+      for (const image of await this.read(client)) {
+        try {
+          await this.delete(client, image, { dryRun: ['All'] });
+          unused.push(image);
+        } catch (error) {
+          if (!hasReason(error, 'Conflict')) throw error;
+          this.reporter.say(`Kept ${image.spec.image}, which is in use`);
+        }
+      }
+      return unused;
+    });
+  }
+
+  private removeFound(
+    client: ObjectClient,
+    confirmation: RemovalConfirmation,
+    collect: () => Promise<readonly DeepReadonly<UploadedImage>[]>,
+  ): Promise<void> {
+    return runRemoval(confirmation, {
+      place: `the namespace ${this.namespace}`,
+      collect,
+      identify: ({ spec }) => ({ name: spec.image, id: spec.versions[0]?.id ?? '' }),
+      apply: async (images) => {
+        for (const image of images) {
+          await this.delete(client, image);
+          this.reporter.say(`Removed ${image.spec.image}`);
+        }
+      },
+    });
   }
 
   /** Rejects with Conflict if the image is in use, or was just uploaded again. */
-  private async delete(client: ObjectClient, image: DeepReadonly<UploadedImage>): Promise<void> {
-    await client.delete(uploadedImages, objectKey(image), {
-      preconditions: { resourceVersion: image.metadata?.resourceVersion },
-    });
-    this.reporter.say(`Removed ${image.spec.image}`);
+  private delete(client: ObjectClient, image: DeepReadonly<UploadedImage>, options: DeleteOptions = {}): Promise<void> {
+    const preconditions = { resourceVersion: image.metadata?.resourceVersion };
+    return client.delete(uploadedImages, objectKey(image), { ...options, preconditions });
   }
 
   private async read(client: ObjectClient): Promise<readonly DeepReadonly<UploadedImage>[]> {
