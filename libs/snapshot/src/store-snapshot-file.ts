@@ -1,4 +1,4 @@
-import { statSync } from 'node:fs';
+import { type Stats, statSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import {
@@ -9,6 +9,7 @@ import {
   toUserError,
   verifiedSnapshot,
 } from '#cluster';
+import { UserError } from '#machinery';
 import { type Plan, type PlanDialog, type PlanFlags, runPlan } from '#plans';
 import { draftFile, removeAbandonedDrafts } from './snapshot-files';
 
@@ -22,7 +23,7 @@ export function saveStoreSnapshot(
   options: StoreConnectionOptions & PlanFlags,
 ): Promise<number | undefined> {
   return runPlan(dialog, options, {
-    collect: async () => statSync(file, { throwIfNoEntry: false }),
+    collect: async () => findExisting(file),
     plan: (existing): Plan => ({
       kind: 'save-store-snapshot',
       lines: [`Saves a snapshot of the store as ${file}.`],
@@ -35,6 +36,15 @@ export function saveStoreSnapshot(
     apply: () => saveFromStore(file, options),
     isQuiet: true,
   });
+}
+
+/** @throws UserError if no file can be written there */
+function findExisting(file: string): Stats | undefined {
+  if (!statSync(dirname(file), { throwIfNoEntry: false })?.isDirectory())
+    throw new UserError(`the directory ${dirname(file)} does not exist`);
+  const existing = statSync(file, { throwIfNoEntry: false });
+  if (existing?.isDirectory()) throw new UserError(`${file} is a directory; name a file in it`);
+  return existing;
 }
 
 async function saveFromStore(file: string, options: StoreConnectionOptions): Promise<number> {

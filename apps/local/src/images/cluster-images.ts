@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { type Readable } from 'node:stream';
 import { type DataDirectory, hasNamespace } from '#cluster';
 import {
@@ -121,7 +122,7 @@ export class ClusterImages {
     }
     await withStore(directory, reporter.startProgress(), async (store, progress) => {
       for (const id of await store.load(archive, progress))
-        reporter.say(`Loaded ${(await store.status(id))?.tags.join(', ') || id}`);
+        reporter.say(`Loaded ${(await store.status(id))?.tags.join(', ') || 'without a name'}`);
     });
   }
 
@@ -175,29 +176,30 @@ export class ClusterImages {
 
   /** Removes tags, and each image whose last tag is removed. */
   async remove(images: readonly string[], confirmation: RemovalConfirmation): Promise<void> {
+    let missing: string | undefined;
     await runRemoval(confirmation, {
       place: this.place,
       collect: async () => {
-        const found: { name: string; id: string }[] = [];
-        for (const name of images) {
-          const status = await this.status(name);
-          if (status !== undefined) found.push({ name, id: status.id });
-          // A real run first removes the images that come before it, as Docker does.
-          else if (confirmation.flags.dryRun) throw absent(name);
-        }
-        return found;
+        const statuses: (ImageStatus | undefined)[] = [];
+        for (const name of images) statuses.push(await this.status(name));
+        missing = images[statuses.indexOf(undefined)];
+        // The command ends at the first image that is missing.
+        const found = missing === undefined ? images : images.slice(0, images.indexOf(missing));
+        return found.map((name, index) => ({ name, id: statuses[index]!.id }));
       },
       identify: (image) => image,
-      apply: () => this.removeNow(images),
+      apply: (found) => this.removeNow(found.map(({ name }) => name)),
     });
+    if (missing !== undefined) throw absent(missing);
   }
 
   private get place(): string {
     return this.isEngine ? this.runtime : "the cluster's runtime";
   }
 
-  private status(image: string): Promise<ImageStatus | undefined> {
+  private async status(image: string): Promise<ImageStatus | undefined> {
     if (this.isEngine) return withEngine(this.directory, (engine) => engine.status(image));
+    if (!existsSync(this.directory.root)) return undefined;
     return withStore(this.directory, this.reporter.startProgress(), (store) => store.status(image));
   }
 
@@ -231,7 +233,11 @@ export class ClusterImages {
     }
     await runRemoval(confirmation, {
       place: this.place,
-      collect: () => withStore(directory, reporter.startProgress(), (store) => store.listPrunable(isAll)),
+      // Opening the store would create its folders.
+      collect: async () =>
+        existsSync(directory.root)
+          ? withStore(directory, reporter.startProgress(), (store) => store.listPrunable(isAll))
+          : [],
       identify: ({ id, tags }) => ({ name: tags.join(', ') || id, id }),
       apply: async (planned) => {
         const ids = planned.map(({ id }) => id);

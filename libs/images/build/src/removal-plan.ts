@@ -1,3 +1,4 @@
+import { shortId } from '#images/pins';
 import { type Plan, type PlanDialog, type PlanFlags, runPlan } from '#plans';
 
 /** How the plan of `nestor image rm` or `nestor image prune` is shown and confirmed. */
@@ -27,8 +28,10 @@ export function runRemoval<Image, Result>(
     return {
       kind: 'remove-images',
       lines: [`Removes images from ${place}.`],
-      deletes: identities.map(({ name }) => ({ what: `the image ${name}`, wayBack: 'build, load or pull it again' })),
-      reliesOn: identities,
+      deletes: identities.map(({ name, id }) => ({
+        what: `the image ${name} (${shortId(id)})`,
+        wayBack: 'build, load or pull it again',
+      })),
       question: 'Remove these images?',
     };
   };

@@ -85,7 +85,12 @@ export class RemoteImages {
         if (found === undefined) throw new UserError(`the namespace ${this.namespace} has no image named ${name}`);
         return found;
       });
-      for (const image of images) await this.delete(client, image, { dryRun: ['All'] });
+      for (const image of images)
+        await this.delete(client, image, { dryRun: ['All'] }).catch((error: unknown) => {
+          if (!hasReason(error, 'Conflict')) throw error;
+          const cause = errorMessage(error).replace(/^.*?": /, '');
+          throw new UserError(`no image was removed, because ${cause}; delete or update that object first`);
+        });
       return [...new Set(images)];
     });
   }
@@ -115,7 +120,10 @@ export class RemoteImages {
     return runRemoval(confirmation, {
       place: `the namespace ${this.namespace}`,
       collect,
-      identify: ({ spec }) => ({ name: spec.image, id: spec.versions[0]?.id ?? '' }),
+      identify: ({ spec }) => ({
+        name: spec.versions.length > 1 ? `${spec.image}, with its earlier versions` : spec.image,
+        id: spec.versions[0]?.id ?? '',
+      }),
       apply: async (images) => {
         for (const image of images) {
           await this.delete(client, image);

@@ -20,6 +20,8 @@ export interface SettingsChange {
 export interface RetentionReport {
   /** The values in `cluster.yaml`. */
   readonly saved: SettingTexts;
+  /** The values in effect. They differ from `saved` while an edit waits for a restart. */
+  readonly running: SettingTexts;
   /** The values that an undo would write. Absent if the server has no unfinished change. */
   readonly earlier?: SettingTexts;
 }

@@ -16,13 +16,7 @@ import { checkNewVirtualAddress } from '../../machine/virtual-address/address-ch
 import { listRetainedVolumes } from '../../volumes/unclaimed/retained-volumes';
 import { checkServerSettings, checkSupportedKeys } from './check-settings';
 import { fixedKeys } from './differences';
-import {
-  findLoweredRetentions,
-  planSettingsChange,
-  planSettingsUndo,
-  type ServerRetentions,
-  type SettingsFacts,
-} from './plan';
+import { findLowerings, planSettingsChange, planSettingsUndo, type ServerRetentions, type SettingsFacts } from './plan';
 import { isRetention, volumeRetentionKey } from './retentions';
 import { type ConfiguredCluster, rollingChange, undoChange, waitForRestart } from './rolling-change';
 
@@ -87,8 +81,8 @@ export class ClusterSettings {
         ),
       ),
     );
-    const facts = { servers, texts, now: systemClock.now() };
-    if (!findLoweredRetentions(facts).has(volumeRetentionKey)) return facts;
+    const facts = { servers, texts };
+    if (!findLowerings(facts).some(({ path }) => path === volumeRetentionKey)) return facts;
     try {
       return { ...facts, retained: await asAdministrator({ dataDir: this.dataDir }, listRetainedVolumes) };
     } catch (error) {

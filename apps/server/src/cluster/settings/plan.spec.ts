@@ -4,33 +4,32 @@ import { keys } from '../../../../composition';
 import { planSettingsChange, planSettingsUndo } from './plan';
 import { retentions } from './retentions';
 
-const now = Date.parse('2027-01-02T12:00:00Z');
-const retained = [
-  { volume: 'pvc-1', claim: 'shop/old', deletedAt: now - 5 * 3_600_000 },
-  { volume: 'pvc-2', claim: 'shop/new', deletedAt: now - 3_600_000 },
-  { volume: 'pvc-3', claim: 'shop/terminating' },
-];
+const retained = [{ volume: 'pvc-1', claim: 'shop/old' }];
+const namesClaim = { deletes: [{}, { what: expect.stringContaining('shop/old') }], question: expect.any(String) };
 
 /** The server `a` has only defaults, and `b` reports `report`. */
-function facts(texts: SettingTexts, report?: RetentionReport) {
+function facts(texts: SettingTexts, report?: Pick<RetentionReport, 'saved'> & Partial<RetentionReport>) {
   const servers = [
-    { name: 'a', report: { saved: {} } },
-    { name: 'b', report, failure: 'connection refused' },
+    { name: 'a', report: { saved: {}, running: {} } },
+    { name: 'b', report: report && { running: report.saved, ...report }, failure: 'connection refused' },
   ];
-  return { servers, texts, retained, now };
+  return { servers, texts, retained };
 }
 
 const plan = (texts: SettingTexts, saved = {}) => unlessRefused(planSettingsChange(facts(texts, { saved })));
 
-it.each([
-  ['0', ['shop/old', 'shop/new', 'shop/terminating']],
-  ['2h', ['shop/old']],
-  ['6h', []],
-  ['72h', []],
-])('names the deleted claims whose data a retention of %s ends', (retention, claims) => {
-  const { deletes, question } = plan({ deletedVolumeRetention: retention });
-  expect(deletes).toEqual(claims.map((claim) => ({ what: expect.stringContaining(claim) })));
-  expect(question !== undefined).toBe(claims.length > 0);
+it('names the deleted claims whose data expires earlier, and the values of each server', () => {
+  const lowering = plan({ deletedVolumeRetention: '23h' }, { deletedVolumeRetention: '72h' });
+  expect(lowering).toMatchObject(namesClaim);
+  expect(lowering.lines).toContain('Lowers deletedVolumeRetention from 24h to 23h on a.');
+  expect(lowering.lines).toContain('Lowers deletedVolumeRetention from 72h to 23h on b.');
+  expect(plan({ deletedVolumeRetention: '72h' }).deletes).toEqual([]);
+});
+
+it('names what a restart deletes, if it puts a lower retention from an edit by hand into effect', () => {
+  const edited = { running: {}, saved: { deletedVolumeRetention: '10s' } };
+  expect(planSettingsChange(facts({ logLevel: 'debug' }, edited))).toMatchObject(namesClaim);
+  expect(planSettingsUndo(facts({}, edited)).question).toBeUndefined();
 });
 
 it.each(Object.keys(retentions).filter((path) => path !== 'deletedVolumeRetention'))(
@@ -62,7 +61,6 @@ it('prints no value that may be a secret', () => {
 
 describe('after an unfinished change that raised a retention', () => {
   const report = { saved: { deletedVolumeRetention: '72h' }, earlier: { deletedVolumeRetention: '2h' } };
-  const namesClaim = { deletes: [{ what: expect.stringContaining('shop/old') }], question: expect.any(String) };
 
   it('names what the undo deletes', () => {
     expect(planSettingsUndo(facts({}, report))).toMatchObject(namesClaim);
@@ -78,7 +76,7 @@ describe('after an unfinished change that raised a retention', () => {
 
   it('describes the data by its age while the API is down', () => {
     const { deletes } = planSettingsUndo({ ...facts({}, report), retained: undefined });
-    expect(deletes).toEqual([{ what: expect.stringContaining('more than 2h ago') }]);
+    expect(deletes).toEqual([{ what: expect.stringContaining('retained for 2h') }]);
   });
 });
 

@@ -1,7 +1,8 @@
+import { groupBy } from '#machinery';
 import { type Deletion, type Plan, type Refusal, refuse } from '#plans';
 import { type RetentionReport, type SettingTexts } from '#servers-api/operations';
 import { type RetainedVolume } from '../../volumes/unclaimed/retained-volumes';
-import { parseRetention, pickRetentions, retentions, textOrDefault, volumeRetentionKey } from './retentions';
+import { parseRetention, retentions, textOrDefault, volumeRetentionKey } from './retentions';
 
 export interface ServerRetentions {
   readonly name: string;
@@ -17,27 +18,33 @@ export interface SettingsFacts {
   readonly texts: SettingTexts;
   /** Needed only if `volumeRetentionKey` gets lower. Absent if the API did not answer. */
   readonly retained?: readonly RetainedVolume[];
-  readonly now: number;
+}
+
+/** A retention that gets lower on one server. */
+interface Lowering {
+  readonly server: string;
+  readonly path: string;
+  readonly from: string;
+  readonly to: string;
 }
 
 /**
- * The retentions that get lower on at least one server, each with its lowest new value. Every command first undoes an unfinished change,
- * so the earlier values count too, unless `texts` replaces them.
+ * Every command first undoes an unfinished change, so the earlier values count too, unless `texts` replaces them.
+ * A restart also puts the edits of `cluster.yaml` into effect that were made by hand.
  */
-export function findLoweredRetentions({
-  servers,
-  texts,
-}: Pick<SettingsFacts, 'servers' | 'texts'>): Map<string, string> {
-  const lowered = new Map<string, string>();
-  for (const { saved, earlier } of servers.flatMap(({ report }) => report ?? [])) {
-    for (const [path, text] of Object.entries(pickRetentions({ ...earlier, ...texts }))) {
-      const lowest = lowered.get(path);
-      const amount = parseRetention(path, text);
-      const isLowest = lowest === undefined || amount < parseRetention(path, lowest);
-      if (amount < parseRetention(path, saved[path]) && isLowest) lowered.set(path, textOrDefault(path, text));
-    }
-  }
-  return lowered;
+export function findLowerings({ servers, texts }: Pick<SettingsFacts, 'servers' | 'texts'>): Lowering[] {
+  const isUndo = Object.keys(texts).length === 0;
+  return servers.flatMap(({ name: server, report }) => {
+    if (report === undefined || (isUndo && report.earlier === undefined)) return [];
+    const { running, saved, earlier } = report;
+    const next = { ...saved, ...earlier, ...texts };
+    return Object.keys(retentions).flatMap((path) => {
+      const isRunningHigher = parseRetention(path, running[path]) > parseRetention(path, saved[path]);
+      const from = textOrDefault(path, (isRunningHigher ? running : saved)[path]);
+      const to = textOrDefault(path, next[path]);
+      return parseRetention(path, to) < parseRetention(path, from) ? [{ server, path, from, to }] : [];
+    });
+  });
 }
 
 /** The plan of `nestor server config set` and `unset`. It prints only retention values, because other values may be secrets. */
@@ -64,15 +71,19 @@ export function planSettingsUndo(facts: SettingsFacts): Plan {
 }
 
 function completePlan(facts: SettingsFacts, lines: readonly string[], action: string): Plan {
-  const lowered = [...findLoweredRetentions(facts)];
-  const deletes = lowered.flatMap(([path, text]) => listDeletions(path, text, facts));
+  const lowerings = findLowerings(facts);
+  const deletes = [...groupBy(lowerings, ({ path }) => path)].flatMap(([path, own]) => {
+    const [lowest] = own.map(({ to }) => to).sort((a, b) => parseRetention(path, a) - parseRetention(path, b));
+    return listDeletions(path, lowest!, facts.retained);
+  });
+  const changes = groupBy(lowerings, ({ path, from, to }) => `${path} from ${from} to ${to}`);
   const silent = facts.servers.filter(({ report }) => report === undefined);
   const question = deletes.length > 0 ? `${action}, and delete this data?` : `${action}, although it may delete data?`;
   return {
     kind: 'settings',
     lines: [
       ...lines,
-      ...lowered.map(([path, text]) => `Lowers ${path} to ${text}, which also applies to data from now on.`),
+      ...[...changes].map(([change, own]) => `Lowers ${change} on ${own.map(({ server }) => server).join(', ')}.`),
       'If the change needs it, one server at a time restarts. Pods keep running.',
     ],
     notes: silent.map(({ name, failure }) => `${name} did not report its retentions: ${failure}`),
@@ -82,14 +93,12 @@ function completePlan(facts: SettingsFacts, lines: readonly string[], action: st
   };
 }
 
-function listDeletions(path: string, text: string, { retained, now }: SettingsFacts): Deletion[] {
-  if (path !== volumeRetentionKey || retained === undefined) return [{ what: retentions[path]!.describe(text) }];
-  const limit = now - parseRetention(path, text);
-  return retained
-    .filter(({ deletedAt = now }) => deletedAt <= limit)
-    .map(({ claim = 'of unknown name', volume }) => ({
-      what: `the retained data of the deleted claim ${claim}, in the volume ${volume}`,
-    }));
+/** Names all retained claims, because each of them now expires earlier, if only during the command. */
+function listDeletions(path: string, text: string, retained: readonly RetainedVolume[] = []): Deletion[] {
+  const claims = (path === volumeRetentionKey ? retained : []).map(({ claim = 'of unknown name', volume }) => ({
+    what: `the retained data of the deleted claim ${claim}, in the volume ${volume}, ${text} after the claim's deletion`,
+  }));
+  return [{ what: retentions[path]!.describe(text) }, ...claims];
 }
 
 function listNames(servers: readonly ServerRetentions[]): string {

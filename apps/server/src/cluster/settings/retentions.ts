@@ -12,7 +12,7 @@ interface Retention {
 
 /** The settings that limit how long, or how much, stored data is kept. None of their values is a secret. */
 export const retentions: Readonly<Record<string, Retention>> = {
-  [volumeRetentionKey]: { describe: (age) => `the retained data of claims that were deleted more than ${age} ago` },
+  [volumeRetentionKey]: { describe: (age) => `the data of any deleted claim, once it has been retained for ${age}` },
   backupRetention: { describe: (count) => `any backups beyond the newest ${count}, when the next backup is complete` },
   storeBackupRetention: {
     describe: (count) => `any backups of the store beyond a server's newest ${count}, with its next one`,
@@ -37,6 +37,11 @@ export const retentions: Readonly<Record<string, Retention>> = {
     describe: (count) => `any rotated audit logs beyond the newest ${count}`,
     isZeroUnlimited: true,
   },
+  'components.gateway.AUDIT_LOG_MAXSIZE': {
+    describe: (size) => `the oldest audit logs, sooner than before, because each file holds only ${size} megabytes`,
+    isZeroUnlimited: true,
+  },
+  'components.gateway.EVENT_TTL': { describe: (age) => `Events, once they are ${age} old`, isZeroUnlimited: true },
   'components.gateway.UPLOADS_RETENTION': {
     describe: (age) => `the earlier versions of uploaded images that have been unused for more than ${age}`,
   },

@@ -61,10 +61,13 @@ export class SettingsService {
   }
 
   async reportRetentions(): Promise<RetentionReport> {
-    const { values } = readConfigFile(this.local.directory);
-    const saved = Object.fromEntries([...values].map(([path, { text }]) => [path, text]));
+    const textsOf = (values: Values): SettingTexts =>
+      pickRetentions(Object.fromEntries([...values].map(([path, { text }]) => [path, text])));
+    const saved = textsOf(readConfigFile(this.local.directory).values);
+    // Backups read the file each time.
+    const running = { ...textsOf(this.local.config.values), backupRetention: saved['backupRetention'] ?? null };
     const earlier = await this.readEarlierValues();
-    return { saved: pickRetentions(saved), earlier: earlier && pickRetentions(earlier) };
+    return { saved, running, earlier: earlier && pickRetentions(earlier) };
   }
 
   /** The keys whose values in the file take effect only after a restart. Backups read the file each time. */

@@ -12,8 +12,6 @@ export interface RetainedVolume {
   readonly volume: string;
   /** `namespace/name`. */
   readonly claim?: string;
-  /** When the claim was deleted, in milliseconds since the epoch. Absent while the deletion is still in progress. */
-  readonly deletedAt?: number;
 }
 
 /** Sorted by volume. It includes claims that are being deleted, because their data is recorded as retained only seconds later. */
@@ -32,7 +30,7 @@ export async function listRetainedVolumes(client: ObjectClient): Promise<Retaine
     if (hasLostClaim && spec.persistentVolumeReclaimPolicy === 'Delete' && isOwn)
       retained.set(volume, { volume, claim: `${namespace}/${name}` });
   }
-  for (const { state, volume, claim, deletedAt = '' } of findUnclaimedData(facts))
-    if (state === 'deleted') retained.set(volume, { volume, claim, deletedAt: Date.parse(deletedAt) });
+  for (const { state, volume, claim } of findUnclaimedData(facts))
+    if (state === 'deleted') retained.set(volume, { volume, claim });
   return [...retained.values()].sort((a, b) => a.volume.localeCompare(b.volume));
 }
