@@ -25,7 +25,6 @@ export { createImageLogins, type ImageLogins, providersOf } from './src/logins/i
 export { type AuthEntry, loginOf, matchingLogins } from './src/logins/keyring';
 export { normalizeImage } from './src/normalize-image';
 export { type ImageStoreOptions } from './src/options';
-export { type Pruned } from './src/reclaimer';
 export { type RegistryConfig } from './src/registry/endpoints';
 export { machinePlatform } from './src/registry/platform';
 export { type RegistryNetwork } from './src/registry/trust';

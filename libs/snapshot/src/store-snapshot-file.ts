@@ -43,7 +43,7 @@ function findExisting(file: string): Stats | undefined {
   if (!statSync(dirname(file), { throwIfNoEntry: false })?.isDirectory())
     throw new UserError(`the directory ${dirname(file)} does not exist`);
   const existing = statSync(file, { throwIfNoEntry: false });
-  if (existing?.isDirectory()) throw new UserError(`${file} is a directory; name a file in it`);
+  if (existing?.isDirectory() || file.endsWith('/')) throw new UserError(`${file} is a directory; name a file in it`);
   return existing;
 }
 

@@ -26,6 +26,8 @@ interface Lowering {
   readonly path: string;
   readonly from: string;
   readonly to: string;
+  /** Whether `to` is an edit of the server's file that waits for a restart. */
+  readonly isHandEdit: boolean;
 }
 
 /**
@@ -42,7 +44,8 @@ export function findLowerings({ servers, texts }: Pick<SettingsFacts, 'servers' 
       const isRunningHigher = parseRetention(path, running[path]) > parseRetention(path, saved[path]);
       const from = textOrDefault(path, (isRunningHigher ? running : saved)[path]);
       const to = textOrDefault(path, next[path]);
-      return parseRetention(path, to) < parseRetention(path, from) ? [{ server, path, from, to }] : [];
+      const isHandEdit = !(path in { ...earlier, ...texts });
+      return parseRetention(path, to) < parseRetention(path, from) ? [{ server, path, from, to, isHandEdit }] : [];
     });
   });
 }
@@ -76,7 +79,11 @@ function completePlan(facts: SettingsFacts, lines: readonly string[], action: st
     const [lowest] = own.map(({ to }) => to).sort((a, b) => parseRetention(path, a) - parseRetention(path, b));
     return listDeletions(path, lowest!, facts.retained);
   });
-  const changes = groupBy(lowerings, ({ path, from, to }) => `${path} from ${from} to ${to}`);
+  const changes = groupBy(
+    lowerings,
+    ({ path, from, to, isHandEdit }) =>
+      `${path} from ${from} to ${to}${isHandEdit ? ', which was written into cluster.yaml by hand,' : ''}`,
+  );
   const silent = facts.servers.filter(({ report }) => report === undefined);
   const question = deletes.length > 0 ? `${action}, and delete this data?` : `${action}, although it may delete data?`;
   return {
