@@ -1,0 +1,16 @@
+/** The Release object (ADR 68), without the engine that carries it out. */
+export {
+  type GitState,
+  isFinished,
+  type Release,
+  type ReleaseAuthor,
+  releaseControllerName,
+  type ReleasePhase,
+  releases,
+  type ReleaseSpec,
+  type ReleaseStatus,
+  type RolloutProgress,
+  type RolloutStep,
+  describeRelease,
+  shortAuthorName,
+} from './src/release';

@@ -1,0 +1,123 @@
+import { declareCustomResource } from '#api';
+import { type DeepReadonly, type KubernetesObject } from '#machinery';
+
+export const releaseControllerName = 'release-controller';
+
+/** The user who created a Release, as the gateway authenticated them. */
+export interface ReleaseAuthor {
+  readonly username: string;
+  readonly uid?: string;
+  readonly groups: readonly string[];
+}
+
+/** The working tree of the Compose files, as the command reports it. */
+export interface GitState {
+  readonly commit: string;
+  readonly subject: string;
+  /** Whether the tree had changes that were not committed. */
+  readonly isDirty: boolean;
+}
+
+/** Only `cancel` can change after the creation. */
+export interface ReleaseSpec {
+  readonly project: string;
+  /** `up web`, `rollback 3`, `set web LOG_LEVEL` */
+  readonly command: string;
+  /** The SHA-256 of the content. The content has the values of variables, so it is in a Secret with the Release's name. */
+  readonly contentDigest: string;
+  /** Equal for two releases that deploy the same, so that a repeated command can follow the first one. */
+  readonly fingerprint?: string;
+  /** A line for each service, with the digests of its images. */
+  readonly images?: string;
+  readonly git?: GitState;
+  /** Ends the project's earlier releases, instead of waiting for them. */
+  readonly replaces?: boolean;
+  /** Ends the release. With `return`, the last release that worked runs again; with `keep`, the services stay as they are. */
+  readonly cancel?: 'return' | 'keep';
+  /** The gateway sets these two. `submittedAt` has milliseconds, and orders the releases of a project. */
+  readonly author?: ReleaseAuthor;
+  readonly submittedAt?: string;
+}
+
+/**
+ * - `Returning`: it has failed or was cancelled, and the last release that worked is being brought back.
+ * - `Unchanged`: it has succeeded, and the project was like this already.
+ * - `Interrupted`: the store went back in time, so its progress is not known, and it is not continued.
+ */
+export type ReleasePhase =
+  | 'Waiting'
+  | 'Running'
+  | 'Returning'
+  | 'Deployed'
+  | 'Unchanged'
+  | 'Failed'
+  | 'Cancelled'
+  | 'Replaced'
+  | 'Interrupted';
+
+export interface RolloutStep {
+  /**
+   * In this order: snapshot the replicated volumes; remove what is in the way; write all objects that are no services, and fill new
+   * volumes; start a service; switch the domains, and remove what is no longer needed.
+   */
+  readonly action: 'snapshot' | 'remove' | 'write' | 'start' | 'finish';
+  /** Only for `start`. */
+  readonly service?: string;
+  /** A service is `Running` from when its workload is written until it is ready. */
+  readonly state: 'Waiting' | 'Running' | 'Done' | 'Failed';
+}
+
+export interface RolloutProgress {
+  readonly startedAt: string;
+  /** The services that get new pods. It is decided once, because each step changes the facts for that decision. */
+  readonly replaced: readonly string[];
+  readonly steps: readonly RolloutStep[];
+}
+
+export interface ReleaseStatus {
+  readonly phase?: ReleasePhase;
+  /** As in `nestor compose releases`. Absent until the release starts, and if it ends without a record. */
+  readonly number?: number;
+  /** For whom it waits, or what serves now. */
+  readonly message?: string;
+  /** The digest of the project before the first step. */
+  readonly startDigest?: string;
+  readonly rollout?: RolloutProgress;
+  /** Why it has failed. */
+  readonly failure?: string;
+  /** The services that have failed. */
+  readonly failedServices?: readonly string[];
+  /** The way back, after a failure. */
+  readonly returning?: RolloutProgress;
+  /** The number of the release that runs again. */
+  readonly returnedTo?: number;
+  /** Taken before the first Job. `nestor volume rollback` takes `snapshot`. */
+  readonly snapshots?: readonly { readonly claim: string; readonly snapshot: string }[];
+  /** What the command prints. */
+  readonly log?: readonly { readonly text: string; readonly isWarning?: boolean }[];
+  readonly finishedAt?: string;
+}
+
+export interface Release extends KubernetesObject {
+  readonly spec: ReleaseSpec;
+  readonly status?: ReleaseStatus;
+}
+
+export const releases = declareCustomResource<Release>('compose.nestor.dev/v1alpha1', 'Release', {
+  namespaced: true,
+  hasStatus: true,
+});
+
+export function isFinished({ status }: Pick<DeepReadonly<Release>, 'status'>): boolean {
+  return !['Waiting', 'Running', 'Returning'].includes(status?.phase ?? 'Waiting');
+}
+
+/** The name that `nestor user add` was given, or else the whole name. */
+export function shortAuthorName(username: string): string {
+  return username.replace(/^system:serviceaccount:nestor-users:/, '');
+}
+
+/** `release 7 of ann`, or with the object's name while it has no number. */
+export function describeRelease({ metadata, spec, status }: DeepReadonly<Release>): string {
+  return `release ${status?.number ?? metadata?.name} of ${shortAuthorName(spec.author?.username ?? 'an unknown user')}`;
+}
