@@ -8,7 +8,7 @@ export {
 } from './src/object-client';
 export { type RenewedBusIdentity, obtainBusIdentity } from './src/bus-credentials';
 export { type KnownServers } from './src/known-servers';
-export { type BusCall, createBusClient } from './src/bus-client';
+export { type BusCall, createBusClient, type ReleaseReference } from './src/bus-client';
 export { collectionPath, withQuery } from './src/paths';
 export { type Fence, fenceHeader, formatFence, parseFence } from './src/fence';
 export { type Connection, readWatchEvents, type WatchEvent } from './src/connection';

@@ -217,6 +217,8 @@ export interface GatewayConfig {
    * connection, since certificates are renewed.
    */
   readonly agents?: () => { readonly certificatePem: string; readonly keyPem: string; readonly caPem: string };
+  /** Whether the cluster has a release controller. */
+  readonly servesReleases?: boolean;
   /** Where uploaded images are kept. It needs `agents`, whose certificate the gateways of the other servers accept. */
   readonly uploads?: {
     readonly directory: string;

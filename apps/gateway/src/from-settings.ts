@@ -145,6 +145,7 @@ export function gatewayConfig(
     },
     supervisors: file && supervisorPort ? { file, name, own: `https://${address}:${supervisorPort}` } : undefined,
     machine: reservedPorts && { reservedPorts, virtualAddress, balancesOnNodes: settings.BALANCES_ON_NODES },
+    servesReleases: settings.SERVES_RELEASES,
     ...featuresOf(settings),
     groupsOf,
     roles: declaredRoles(components),

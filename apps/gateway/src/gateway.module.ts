@@ -31,6 +31,9 @@ export class GatewayModule {
     const loadServers = async (): Promise<DynamicModule> => ({
       module: (await import('./extensions/servers/servers.module.js')).ServersModule,
     });
+    const loadReleases = async (): Promise<DynamicModule> => ({
+      module: (await import('./extensions/releases/releases.module.js')).ReleasesModule,
+    });
     return {
       module: GatewayModule,
       imports: [
@@ -39,6 +42,7 @@ export class GatewayModule {
         CustomResourcesModule,
         ...(core.config.uploads === undefined ? [] : [loadUploads()]),
         ...(core.config.supervisors === undefined ? [] : [loadServers()]),
+        ...(core.config.servesReleases ? [loadReleases()] : []),
         ...(encryption === undefined ? [] : [EncryptionModule.with(encryption)]),
       ],
       providers: isWorker ? [] : [Compactor],

@@ -93,6 +93,12 @@ export const settings = {
       absent: 'no uploads',
       help: 'directory for the layers of uploaded images',
     },
+    SERVES_RELEASES: {
+      kind: 'bool',
+      isWiring: true,
+      default: 'false',
+      help: 'whether a release-controller runs, so that nestor compose up can leave its releases to it',
+    },
     RESERVED_PORTS: { kind: 'list', optional: true, help: 'ports of the server that no workload gets: 80/TCP' },
     VIRTUAL_ADDRESS: { kind: 'ip', optional: true, help: 'virtual address of the servers' },
     BALANCES_ON_NODES: { kind: 'bool', default: 'true', help: 'whether load balancers have the addresses of nodes' },

@@ -5,12 +5,20 @@ import { type ClosableObjectClient, createTransportClient, type TransportClientO
 import { type Reply, type Transport, TransportError } from './transport';
 import { type WriteWindow } from './write-window';
 
+export interface ReleaseReference {
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+}
+
 export interface BusClientOptions extends TransportClientOptions {
   readonly bus: Bus;
   /** The client's identity. Only this user may publish to the subject of its requests. */
   readonly user: string;
   /** The identity of the connection, if it is not the user. */
   readonly sender?: string;
+  /** Only for the release controller: the requests have the rights of this release's author. */
+  readonly forAuthorOf?: ReleaseReference;
   /** Time limit for each attempt. Default 10 s. */
   readonly deadlineMs?: number;
   /** The part before the slash becomes the field manager. */
@@ -26,13 +34,14 @@ export interface BusClientOptions extends TransportClientOptions {
 /** The message on the user's `apiSubject`. The response is `{status, body}`. */
 export interface BusCall extends RawCall {
   readonly userAgent: string;
+  readonly forAuthorOf?: ReleaseReference;
 }
 
 const eventsPath = /\/namespaces\/[^/]+\/events(?:[/?]|$)/;
 
 /** An API client over the bus. `close` does not close the bus. */
 export function createBusClient(options: BusClientOptions): ClosableObjectClient {
-  const { bus, userAgent, window, deadlineMs = scaleTimeout(10_000) } = options;
+  const { bus, userAgent, window, forAuthorOf, deadlineMs = scaleTimeout(10_000) } = options;
   const subject = apiSubject(options.user, options.sender);
   const transport: Transport = {
     async call({ method, path, contentType, body, fence }) {
@@ -43,6 +52,7 @@ export function createBusClient(options: BusClientOptions): ClosableObjectClient
         ...(contentType === undefined ? {} : { contentType }),
         ...(body === undefined ? {} : { body }),
         ...(fence === undefined ? {} : { fence }),
+        ...(forAuthorOf === undefined ? {} : { forAuthorOf }),
       };
       const send = (): Promise<unknown> => bus.request(subject, call, { deadlineMs, isRepeatable: method === 'GET' });
       const isExempt = window === undefined || method === 'GET' || path.startsWith('/apis/coordination.k8s.io/');

@@ -1,5 +1,5 @@
 import { type Bus } from '#bus';
-import { type ClosableObjectClient, createBusClient, type Fence, WriteWindow } from '#client';
+import { type ClosableObjectClient, createBusClient, type Fence, type ReleaseReference, WriteWindow } from '#client';
 import { type Clock, systemClock } from '#machinery';
 import { Counter, type Registry } from '#telemetry';
 import { RefusedWrites } from './refused-writes';
@@ -36,6 +36,17 @@ export class ClientFactory {
    */
   forReplica(user: string, agent: string): ClosableObjectClient {
     return this.create(user, agent, undefined);
+  }
+
+  /** A client for one release, which is not kept. Refusals concern the release's author, so they are no problem of this process. */
+  forAuthorOf(user: string, forAuthorOf: ReleaseReference): ClosableObjectClient {
+    return createBusClient({
+      ...this.options,
+      user,
+      forAuthorOf,
+      window: this.window,
+      userAgent: 'nestor-compose/v1.36.2',
+    });
   }
 
   private create(user: string, agent: string, fence: ClientFactoryOptions['fence']): ClosableObjectClient {

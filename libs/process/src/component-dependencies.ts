@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 import { type Bus } from '#bus';
+import { type ReleaseReference } from '#client';
 import {
   type ActionRecorder,
   type ControllerDependencies,
@@ -116,6 +117,11 @@ export class ComponentDependencies {
   /** A client with the identity of another service account, for apps that run several controllers. */
   readonly clientAs = (name: string): ReturnType<ClientFactory['as']> =>
     this.options.clients.as(users.controller(name), 'kube-controller-manager');
+
+  /** A client with the rights of a release's author. Gateways allow that only to the release controller's user. */
+  clientForAuthorOf(user: string, release: ReleaseReference): ReturnType<ClientFactory['forAuthorOf']> {
+    return this.options.clients.forAuthorOf(user, release);
+  }
 
   /** A client for what each replica writes about itself, also after it has ceased to lead. */
   replicaClient(user: string, agent: string): ReturnType<ClientFactory['forReplica']> {

@@ -24,8 +24,8 @@ export interface Declaration<T extends SettingsTable = SettingsTable> {
   readonly roles?: readonly DeclaredRole[];
   /** One replica leads, by the lease `kube-system/<name>`, which the first user of `actsAs` writes. */
   readonly isElected?: true;
-  /** The clusters that run it from their start. Default: those with nodes. Empty: it starts on request. */
-  readonly runsIn?: readonly ('cluster' | 'federation')[];
+  /** The clusters that run it from their start. Default: those with nodes, which include those of `servers`. Empty: it starts on request. */
+  readonly runsIn?: readonly ('cluster' | 'servers' | 'federation')[];
   /** DNS names of the Services that it serves over HTTPS. Its certificate is for these. */
   readonly serves?: readonly string[];
   /** Files in its folder of `nestor pki init`, by the setting for the path. `TLS_*` need not be listed. */

@@ -40,6 +40,7 @@ import { runtimeClassAdmission } from './built-in/runtime-class';
 import { serviceAccountAdmission } from './built-in/service-account';
 import { taintNodesByCondition } from './built-in/taint-nodes-by-condition';
 import { reusedNameAdmission } from './built-in/teams/reused-names';
+import { releaseAdmission } from './built-in/releases';
 import { TeamAdmission } from './built-in/teams/team-admission';
 import { uploadedImageAdmission } from './built-in/uploaded-images';
 import type * as dynamic from './dynamic';
@@ -145,6 +146,8 @@ export class AdmissionPlugins extends AdmissionChain {
       ...dynamicAdmission(table, webhooks, authorizer),
       // After the webhooks, which may add containers.
       ...(config.uploads === undefined ? [] : [uploadedImageAdmission(table, reader)]),
+      // After the webhooks, so that none can change the author.
+      ...(config.servesReleases ? [releaseAdmission(clock)] : []),
       resourceQuotaAdmission(
         quotaSource,
         () => ({ nowMs: clock.now(), extendedResourceOf }),

@@ -1,6 +1,7 @@
 import { Inject, Injectable, Optional } from '@nestjs/common';
 import { type ResourceDefinition } from '#api';
-import { ApiError, type JsonValue, genericServerResponse, notFound } from '#machinery';
+import { type UserInfo } from '#kinds';
+import { ApiError, type JsonValue, badRequest, genericServerResponse, notFound } from '#machinery';
 import { serversApi } from '#servers-api';
 import { type Attributes, attributesOf, type Authorizer, AUTHORIZER } from '../auth/authz/attributes';
 import { forbiddenBy } from '../auth/authz/forbidden';
@@ -12,8 +13,9 @@ import { type RequestAudit } from '../core/request/request-audit';
 import { infoOf, type RequestInfo } from '../core/request/request-info';
 import { ResourceTable } from '../core/resources/resource-table';
 import { type ServedResource } from '../core/resources/served-resource';
-import { SERVERS, UPLOADS } from '../core/tokens';
+import { RELEASES, SERVERS, UPLOADS } from '../core/tokens';
 import { Aggregator } from '../extensions/aggregation/aggregator';
+import type { ReleaseApi } from '../extensions/releases/release-api';
 import type { ServersHandler } from '../extensions/servers/servers-handler';
 import type { UploadsHandler } from '../extensions/uploads/uploads-handler';
 import { PathHandler } from './non-resource/path-handler';
@@ -40,6 +42,7 @@ export class ApiServer {
     private readonly aggregator: Aggregator,
     @Optional() @Inject(UPLOADS) private readonly uploads?: UploadsHandler,
     @Optional() @Inject(SERVERS) private readonly servers?: ServersHandler,
+    @Optional() @Inject(RELEASES) private readonly releases?: ReleaseApi,
   ) {}
 
   /** Rejects with `ApiError` unless the request succeeds. */
@@ -49,7 +52,11 @@ export class ApiServer {
     const remote = this.aggregator.handle(request);
     if (remote !== undefined) return remote;
     if (!info.isResourceRequest) return this.paths.handle(request);
-    const resource = this.table.find(info.group, info.version, info.resource);
+    let resource = this.table.find(info.group, info.version, info.resource);
+    if (resource === undefined && this.releases?.needsDefinition(info)) {
+      await this.releases.install();
+      resource = this.table.find(info.group, info.version, info.resource);
+    }
     if (resource === undefined) {
       if (this.uploads !== undefined && isImageTransfer(info)) return this.uploads.handle(request, info);
       if (this.servers !== undefined && info.group === serversApi.group) return this.servers.handle(request, info);
@@ -68,6 +75,12 @@ export class ApiServer {
     } catch (error) {
       throw isRefusedByRouter(error) ? error : withWarnings(error, [warning]);
     }
+  }
+
+  /** The user for whom the release controller makes a request. Rejects with Forbidden. */
+  async findReleaseAuthor(request: ApiRequest, release: unknown): Promise<UserInfo> {
+    if (this.releases === undefined) throw badRequest('this gateway serves no releases; set SERVES_RELEASES');
+    return this.releases.findAuthor(request, infoOf(request), release);
   }
 
   /** @throws Forbidden */

@@ -13,6 +13,8 @@ export const LOOPBACK = Symbol('loopback bus');
 export const ELECTOR = Symbol('LeaderElector');
 /** `UploadsHandler`. Absent if the gateway takes no uploads. */
 export const UPLOADS = Symbol('uploads');
+/** `ReleaseApi`, if the cluster has a release controller. */
+export const RELEASES = Symbol('releases');
 /** `ServersHandler`. Absent if the gateway has no supervisor. */
 export const SERVERS = Symbol('servers');
 /** `ClusterParts`: what else belongs to the cluster. */

@@ -13,13 +13,14 @@ import {
   tooManyRequests,
 } from '#machinery';
 import { type Action, type Caller, parseAction, serversApi } from '#servers-api';
-import { type OperationContract, operations } from '#servers-api/operations';
+import { type OperationContract, operations, type ServerStatus } from '#servers-api/operations';
 import { attributesOf, type Authorizer, AUTHORIZER } from '../../auth/authz/attributes';
 import { type GatewayConfig } from '../../config';
 import { type ApiRequest } from '../../core/request/api-request';
 import { type ApiResult } from '../../core/request/api-result';
 import { type RequestInfo } from '../../core/request/request-info';
 import { managerFromUserAgent } from '../../core/request/write-context';
+import { readServerUrls } from '../../core/server-urls';
 import { CONFIG } from '../../core/tokens';
 import { ChangeLog } from '../../storage/changes/change-log';
 import { findSupervisor } from '../proxy/dashboard-proxy';
@@ -29,6 +30,8 @@ import { forward } from '../proxy/forward';
 const maxPending = { forClusterWide: 32, forNamespace: 8, forAllNamespaces: 48 };
 /** Timeout for the supervisor's list of problems. Collecting it takes up to 20 s while other machines are down. */
 const PROBLEMS_MS = scaleTimeout(25_000);
+/** Shorter than the clients' timeout. */
+const VERSIONS_MS = scaleTimeout(8000);
 /** The gateway outlives a restart of its supervisor, whose port is closed for a few seconds then. */
 const restartPolling = { timeoutMs: scaleTimeout(10_000), intervalMs: 500 };
 
@@ -82,6 +85,21 @@ export class ServersHandler {
     return problems ?? [createProblem('server-unreachable', machineRef(machine), { machine }, { evidence })];
   }
 
+  /** Whether all servers run the version of this one. False if one of them does not respond. */
+  async haveAllOwnVersion(): Promise<boolean> {
+    const { file = '', own = '' } = this.config.supervisors ?? {};
+    const urls = await readServerUrls(file, own);
+    if (urls.length === 1) return true;
+    const signal = AbortSignal.timeout(VERSIONS_MS);
+    const statuses = await Promise.allSettled(
+      urls.map(async (url) =>
+        json(await this.ask(operations.supervisor.status, {}, { signal }, new URL(url).hostname)),
+      ),
+    );
+    const versions = statuses.map((one) => one.status === 'fulfilled' && (one.value as ServerStatus).version);
+    return versions.every((version) => version !== false && version === versions[0]);
+  }
+
   private hasRoomFor({ isClusterWide, namespace }: Caller): boolean {
     const rivals = [...this.pending].filter((other) => other.isClusterWide === isClusterWide);
     if (isClusterWide) return rivals.length < maxPending.forClusterWide;
@@ -118,11 +136,12 @@ export class ServersHandler {
     operation: OperationContract<Request>,
     message: NoInfer<Request>,
     { signal }: Pick<ApiRequest, 'signal'>,
+    address: string | null = null,
   ): Promise<Readable> {
     const headers = { 'transfer-encoding': 'chunked' };
     const wire = { headers, query: '', remoteAddress: undefined, body: Readable.from([JSON.stringify(message)]) };
     const passage = { method: 'POST', path: `/${operation.path}`, place: { prefix: '', hosts: [] }, wire, signal };
-    const { status, body } = await forward(passage, await findSupervisor(this.config, null));
+    const { status, body } = await forward(passage, await findSupervisor(this.config, address));
     if (status === 200) return body;
     const refusal = ((await json(body)) as { message: string }).message;
     const isAction = operation.path === operations.remote.act.path;

@@ -6,6 +6,7 @@ import {
   type PodTemplateSpec,
   resources,
 } from '#api';
+import { isFinished, type Release, releases } from '#compose/releases';
 import { imageNamesOf, listPins, readPins, uploadedImages } from '#images/pins';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
 import { type ResourceTable } from '../../core/resources/resource-table';
@@ -67,5 +68,13 @@ export function listImageUses(table: ResourceTable, namespace: string): ImageUse
   const ofReleases = cachedObjects(table.require(resources.configMaps), namespace).flatMap((object) =>
     listPins(object).map(([image, id]) => ({ user: `configmap/${object.metadata?.name}`, image, id })),
   );
-  return [...ofWorkloads, ...ofReleases];
+  const served = table.find(releases.group, releases.version, releases.plural);
+  // A release that waits has no workloads yet.
+  const unfinished = (served === undefined ? [] : cachedObjects<Release>(served, namespace)).filter(
+    (one) => !isFinished(one),
+  );
+  const ofUnfinished = unfinished.flatMap(({ metadata }) =>
+    listPins({ metadata }).map(([image, id]) => ({ user: `release/${metadata?.name}`, image, id })),
+  );
+  return [...ofWorkloads, ...ofReleases, ...ofUnfinished];
 }

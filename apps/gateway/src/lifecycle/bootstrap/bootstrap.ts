@@ -28,6 +28,7 @@ import { systemContext } from '../../core/request/write-context';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { LOGGER } from '../../core/tokens';
 import { serversRoles } from '../../extensions/servers/roles';
+import { releaseRoles } from '../../extensions/releases/objects';
 import { uploadRoleBindings, uploadRoles } from '../../extensions/uploads/objects';
 import { Writer } from '../../storage/registry/writer';
 
@@ -69,6 +70,10 @@ export class Bootstrap {
   async ensureServerRoles(): Promise<void> {
     await this.ensureAll(resources.clusterRoles, [...uploadRoles, ...serversRoles], reconcileRole);
     await this.ensureAll(resources.clusterRoleBindings, uploadRoleBindings, reconcileBinding);
+  }
+
+  ensureReleaseRoles(): Promise<void> {
+    return this.ensureAll(resources.clusterRoles, releaseRoles, reconcileRole);
   }
 
   /** Creates the default namespaces. */

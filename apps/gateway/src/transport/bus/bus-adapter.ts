@@ -26,6 +26,7 @@ const subject = 'nestor.api.>';
 const queue = 'gateway';
 /** Shorter than the callers' timeout. */
 const replayWaitMs = 3000;
+const maxStreamBytes = 64 << 10;
 
 export interface RunningBusServer {
   /** Stops accepting requests. Resolves when all requests sent before have been served, or after `graceMs`. */
@@ -50,7 +51,11 @@ class BusRequests {
   async handle(@Payload() payload: Message, @Ctx() context: BusRequestContext): Promise<Reply> {
     const { api, feed, metrics } = this.options;
     const { auditor } = this.options.audit;
-    const { method, path } = (payload ?? {}) as { method?: unknown; path?: unknown };
+    const { method, path, forAuthorOf } = (payload ?? {}) as {
+      method?: unknown;
+      path?: unknown;
+      forAuthorOf?: unknown;
+    };
     // Not in an interceptor, because Nest's take 5 % of the CPU time in which a pod is created.
     const finish = metrics.begin(String(method), String(path));
     let audit: AuditTrail | undefined;
@@ -58,7 +63,10 @@ class BusRequests {
     try {
       // Reads are too cheap to gain from a batch.
       if (method !== 'GET') await joinBatch();
-      const request = (context.request = readBusRequest(payload, context.user ?? anonymous));
+      let request = readBusRequest(payload, context.user ?? anonymous);
+      if (forAuthorOf !== undefined)
+        request = readBusRequest(payload, await api.findReleaseAuthor(request, forAuthorOf));
+      context.request = request;
       if (auditor !== undefined) {
         audit = auditor.begin({
           id: randomUUID(),
@@ -69,7 +77,8 @@ class BusRequests {
         await audit.receive(request.user);
         request.audit = audit;
       }
-      const result = await this.nodeQueue.run(request, payload, () => api.handle(request));
+      let result = await this.nodeQueue.run(request, payload, () => api.handle(request));
+      if (result.type === 'stream' && forAuthorOf !== undefined) result = await readShortStream(result);
       const reply =
         result.type === 'watch'
           ? { status: 200, body: await replayWhenReached(result, request, feed) }
@@ -114,6 +123,18 @@ export async function serveBus(bus: Bus, options: BusRequestOptions): Promise<Ru
       await waitAtMost(clock, graceMs, responded);
     },
   };
+}
+
+/** A release that has failed reads the last lines of logs, before its way back removes the pods. */
+async function readShortStream({ status, body }: Extract<ApiResult, { type: 'stream' }>): Promise<ApiResult> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of body as AsyncIterable<Buffer>) {
+    chunks.push(chunk);
+    size += chunk.length;
+    if (size >= maxStreamBytes) break;
+  }
+  return { type: 'raw', status, headers: { 'content-type': 'text/plain' }, body: Buffer.concat(chunks) };
 }
 
 /** Waits until the caches have reached the caller's revision, so that the replay can contain newer events. */
