@@ -109,6 +109,7 @@ x-gateway: &gateway
     SERVICE_CIDR: ${NESTOR_SERVICE_CIDR:-10.96.0.0/16}
     # Gives the load balancer time to notice that /readyz fails.
     SHUTDOWN_DELAY: 3s
+    SERVES_RELEASES: 'true'
     STORE_ENDPOINTS: https://store-0:2379,https://store-1:2379,https://store-2:2379
     NATS_URL: tls://nats:4222,tls://nats-1:4222,tls://nats-2:4222
     GATEWAY_URLS: https://gateway-0:6443,https://gateway-1:6443
@@ -410,6 +411,11 @@ services:
     <<: *controller
     command: [dist/apps/volume-controller/main.js]
     volumes: ['${NESTOR_HOME:-./.nestor-compose}/volume-controller:/run/identity:ro']
+
+  release-controller:
+    <<: *controller
+    command: [dist/apps/release-controller/main.js]
+    volumes: ['${NESTOR_HOME:-./.nestor-compose}/release-controller:/run/identity:ro']
 
   node-controller:
     <<: *controller

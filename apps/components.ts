@@ -13,6 +13,7 @@ import { component as loadBalancer } from './load-balancer/component';
 import { component as logs } from './logs/component';
 import { component as nodeAgent } from './node-agent/component';
 import { component as nodeController } from './node-controller/component';
+import { component as releaseController } from './release-controller/component';
 import { component as replicaSetController } from './replicaset-controller/component';
 import { component as resourceController } from './resource-controller/component';
 import { component as scheduler } from './scheduler/component';
@@ -42,6 +43,7 @@ export const components: readonly AnyComponent[] = [
   daemonSetController,
   serviceController,
   volumeController,
+  releaseController,
   autoscaler,
   scheduler,
   federation,
@@ -53,6 +55,9 @@ export const components: readonly AnyComponent[] = [
 ];
 
 /** The controllers and the scheduler that a cluster of this kind runs from its start. */
-export function electedComponents(kind: 'cluster' | 'federation' = 'cluster'): AnyComponent[] {
-  return components.filter(({ isElected, runsIn = ['cluster'] }) => isElected && runsIn.includes(kind));
+export function electedComponents(kind: 'cluster' | 'servers' | 'federation' = 'cluster'): AnyComponent[] {
+  const kinds = kind === 'servers' ? ['cluster', 'servers'] : [kind];
+  return components.filter(
+    ({ isElected, runsIn = ['cluster'] }) => isElected && runsIn.some((one) => kinds.includes(one)),
+  );
 }

@@ -9,9 +9,16 @@ export { kill, type RemoveOptions, restart, rm, start, stop } from './src/contro
 export { copyFiles, type CopyOptions, parseCopy } from './src/files/cp';
 export { type ImportOptions, importVolumes } from './src/files/import-volumes';
 export { selectWatched, watch } from './src/files/watch';
+export { cancel, type CancelOptions } from './src/release/cancel';
+export { confirmUp } from './src/release/confirm-up';
+export { continueRelease } from './src/release/continue-release';
+export { listReleases, tabulateReleases } from './src/release/list-releases';
+export { rollback, type RollbackOptions } from './src/release/rollback';
+export { setVariable } from './src/release/set-variable';
+export { ReleaseFailure } from './src/release/submit-release';
+export { up, type UpSummary } from './src/release/up';
 export { type LivePod } from './src/state/pod-state';
 export { ProjectObjects } from './src/state/project-objects';
-export { listReleases } from './src/state/releases';
 export { findPublishedPort, listProjects, listReplicas, type Replica } from './src/state/replica-list';
 export { requireRunningPods } from './src/state/replicas';
 export {
@@ -22,8 +29,5 @@ export {
   type Reporter,
   type Session,
 } from './src/state/session';
-export { confirmUp } from './src/up/confirm-up';
 export { buildProject, pullProject } from './src/up/project-images';
-export { rollback, type RollbackOptions } from './src/up/rollback';
-export { up, type UpSummary } from './src/up/up';
 export { checkFlags, type UpOptions } from './src/up/up-flags';

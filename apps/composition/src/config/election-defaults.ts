@@ -13,7 +13,7 @@ export function electionDefaults(component: string, given: object = {}): Readonl
   if (component === 'node-controller')
     return { LEASE_DURATION: seconds(6), RENEW_DEADLINE: seconds(4), RETRY_PERIOD: seconds(1) };
   // Another server's controllers work within 15 s.
-  const isController = electedComponents().some(({ name }) => name === component);
+  const isController = electedComponents('servers').some(({ name }) => name === component);
   const isShared = !Object.keys(electionSettings).some((setting) => setting in given);
   return isController
     ? { LEASE_DURATION: seconds(10), RENEW_DEADLINE: seconds(7), SHARED_ELECTION: String(isShared) }

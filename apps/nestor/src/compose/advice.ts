@@ -16,13 +16,22 @@ export function completeAdvice(message: string, options: ClusterOptions): string
     .replaceAll(/\bkubectl(?= -n )|(?<=^ +step: .*: )kubectl\b/gm, (command) => command + cluster);
 }
 
-/** Prints `advice` if a signal ends the command. */
-export function adviseOnInterruption(advice: string, options: ClusterOptions): void {
+const afterInterruption = {
+  controller: 'A release that has begun goes on. The same command follows it again, and nestor compose cancel ends it.',
+  command: 'Updated services keep running, and no release has them until you run the command again.',
+};
+
+/** Returns a function for `Session.onRelease`. After its first call, a signal that ends the command prints what becomes of the release. */
+export function adviseOnInterruption(options: ClusterOptions): (executor: keyof typeof afterInterruption) => void {
+  let advice: string | undefined;
   const report = (signal: NodeJS.Signals): void => {
-    console.error(`\nInterrupted. ${completeAdvice(advice, options)}`);
+    console.error(`\nInterrupted. ${completeAdvice(advice ?? '', options)}`);
     if (process.listenerCount(signal) === 0) process.kill(process.pid, signal);
   };
-  process.once('SIGINT', report).once('SIGTERM', report);
+  return (executor) => {
+    if (advice === undefined) process.once('SIGINT', report).once('SIGTERM', report);
+    advice = afterInterruption[executor];
+  };
 }
 
 /** What to do when RBAC has refused a request. Unlike kubectl, a project does not take the namespace of the context. */

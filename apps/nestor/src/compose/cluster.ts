@@ -21,7 +21,7 @@ import {
 import { ApiError, errorMessage, hasReason, systemClock, UserError } from '#machinery';
 import { ChildExit, terminalDialog } from '#terminal';
 import { terminalReporter } from '../image/terminal-reporter';
-import { adviseOnRole, completeAdvice } from './advice';
+import { adviseOnInterruption, adviseOnRole, completeAdvice } from './advice';
 import { type ClusterOptions, namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
 
 /** Calls `use` with the cluster that the options select. Errors of the API become messages for the user. */
@@ -61,7 +61,15 @@ export function withSession<T>(
 ): Promise<T> {
   return withCluster(options, (cluster) => {
     const objects = new ProjectObjects(cluster.client, systemClock, name, namespaceOf(name, options), files);
-    return use({ cluster, objects, source, reporter: reporterFor(source.warn, options), prompt: terminalDialog });
+    const onRelease = adviseOnInterruption(options);
+    return use({
+      cluster,
+      objects,
+      source,
+      reporter: reporterFor(source.warn, options),
+      prompt: terminalDialog,
+      onRelease,
+    });
   });
 }
 

@@ -1,7 +1,7 @@
 import { constants } from 'node:os';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { durationMs } from '#machinery';
-import { dataDir, withPlanOptions } from '../options/common-options';
+import { dataDir, outputOption, withPlanOptions } from '../options/common-options';
 import { integer, repeated, seconds } from '../options/parsers';
 import { addEquivalents } from './equivalents';
 import { type ClusterOptions } from './options';
@@ -73,7 +73,7 @@ function addProjectOptions(command: Command): Command {
 }
 
 function addUpAndDown(onCluster: (name: string) => Command): void {
-  withPlanOptions(onCluster('up'), 'only print which services it starts, and which volumes it deletes')
+  withReleaseOptions(withPlanOptions(onCluster('up'), 'only print the plan; nothing is built'))
     .description('create and update the services, remove those that are gone, and wait until all are healthy')
     .argument('[service...]', 'only these services, and those that they depend on')
     .option('-d, --detach', 'wait only until the services run')
@@ -100,6 +100,7 @@ function addUpAndDown(onCluster: (name: string) => Command): void {
         .conflicts(['detach', 'wait']),
     )
     .option('--remove-orphans', "also remove the project's services that come from other files")
+    .addOption(outputOption().conflicts(['abortOnContainerExit', 'exitCodeFrom']))
     .action(async (services: string[], _, command: Command) =>
       (await import('./up.js')).up(services, optionsOf(command)),
     );
@@ -149,12 +150,26 @@ function addLifecycleCommands(onCluster: (name: string) => Command): void {
     );
 }
 
+function withReleaseOptions(command: Command): Command {
+  return command
+    .option('--replace', 'on a remote cluster, end a release that is under way, instead of waiting for it')
+    .option('--no-rollback', 'on a remote cluster, do not return to the last release that worked after a failure')
+    .option('--no-snapshot', 'on a remote cluster, take no snapshot of the replicated volumes before a Job');
+}
+
 function addReleaseCommands(onCluster: (name: string) => Command): void {
   onCluster('releases')
     .description('print the releases of the project on a remote cluster')
     .addOption(new Option('--format <format>', 'the format').choices(['table', 'json']).default('table'))
     .action(async (_, command: Command) => (await import('./releases.js')).releases(optionsOf(command)));
-  onCluster('rollback')
+  onCluster('cancel')
+    .description('end the releases that run or wait, and return to the last one that worked')
+    .argument('[release]', 'only the release with this number or name')
+    .option('--no-rollback', 'leave the services as they are')
+    .action(async (release: string | undefined, _, command: Command) =>
+      (await import('./releases.js')).cancel(release, optionsOf(command)),
+    );
+  withReleaseOptions(onCluster('rollback'))
     .description('return all services to the images and settings of a release; volumes keep their data')
     .argument('[release]', 'its number; default: the last deployed release before what runs now', integer(1, 1e9))
     .option('--dry-run', 'only print the plan')

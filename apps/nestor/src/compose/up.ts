@@ -4,8 +4,8 @@ import * as engine from '#compose/engine';
 import { errorMessage } from '#machinery';
 import { type PlanFlags } from '#plans';
 import { onStopSignal } from '#process';
-import { reserveStandardOutput } from '#terminal';
-import { adviseOnInterruption, completeAdvice } from './advice';
+import { type OutputOptions, printJson, reserveStandardOutput } from '#terminal';
+import { completeAdvice } from './advice';
 import { withSession } from './cluster';
 import { exitWith, runAttached, type TerminalOptions, usesTerminal, withoutSeparator } from './exec';
 import { type ClusterOptions, asUserError, projectOptionsOf, withProjectErrors } from './options';
@@ -15,23 +15,32 @@ import { formatReplicas } from './ps';
 const waitTimeout = 600;
 const forwardedSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM'] as const;
 
-export function up(named: readonly string[], options: ClusterOptions & engine.UpOptions & PlanFlags): Promise<void> {
+type UpOptions = ClusterOptions & engine.UpOptions & PlanFlags & OutputOptions;
+
+export function up(named: readonly string[], options: UpOptions): Promise<void> {
+  const isJson = options.output === 'json';
+  if (isJson) reserveStandardOutput();
   return withFiles(named, options, async (project, source) => {
     if (project.selected.length === 0)
       return source.warn(undefined, 'all services have profiles; select one with --profile');
     engine.checkFlags(project, named, options);
     const request = { ...options, named };
-    await withSession(options, source, project, (session) =>
-      engine.confirmUp(session, project, request, async () => {
+    await withSession(options, source, project, async (session) => {
+      const names = { project: project.name, namespace: session.objects.namespace };
+      const plan = await engine.confirmUp(session, project, request, async () => {
         if (options.abortOnContainerExit === true)
           return exitWith(await engine.upUntilExit(session, project, { ...request, onStopSignal }));
-        if (session.cluster.local === undefined)
-          adviseOnInterruption('Updated services keep running, and no release has them until up finishes.', options);
-        printSummary(await engine.up(session, project, request));
+        const summary = await engine.up(session, project, request).catch((error: unknown) => {
+          if (isJson && error instanceof engine.ReleaseFailure) printJson({ ...names, release: error.outcome });
+          throw error;
+        });
+        if (isJson) return printJson(summary);
+        printSummary(summary);
         if (options.detach !== true)
           console.log(completeAdvice('The services keep running. Follow them with: nestor compose logs -f', options));
-      }),
-    );
+      });
+      if (isJson && options.dryRun) printJson({ ...names, plan });
+    });
   });
 }
 

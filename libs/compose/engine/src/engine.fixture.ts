@@ -18,7 +18,7 @@ import {
   type Reporter,
   type Session,
 } from './state/session';
-import { up } from './up/up';
+import { up } from './release/up';
 import { type UpRequest } from './up/up-flags';
 
 /** The flags that select a project. `file` is the name under which the command gets the content. */
@@ -49,10 +49,11 @@ export class Shop {
       if (this.unclaimed === undefined) throw genericServerResponse(404);
       return { items: [], unclaimed: this.unclaimed };
     },
+    list: async (resource, options) => this.api.client.list(this.served(resource), options),
     create: async (resource, object, options) =>
       resource.kind === 'SelfSubjectReview'
         ? ({ status: { userInfo: { username: 'ann' } } } as never)
-        : this.api.client.create(resource, object, options),
+        : this.api.client.create(this.served(resource), object, options),
     delete: async (resource, key, options) => {
       if (resource.kind === 'Deployment') this.removePods(key.name);
       await this.api.client.delete(resource, key, options);
@@ -167,6 +168,12 @@ export class Shop {
         project,
       };
     });
+  }
+
+  /** The cluster has no release controller, so the commands carry out their releases themselves. */
+  private served<T extends { readonly kind: string }>(resource: T): T {
+    if (resource.kind === 'Release') throw genericServerResponse(404);
+    return resource;
   }
 
   private removePods(deployment: string): void {

@@ -65,8 +65,10 @@ function behindIngress(context: ServiceContext): Service {
   const hasData = Object.entries(project.services)
     .filter(([member]) => networkOwnerOf(project.services, member) === name)
     .some(
-      ([, { volumes, volumes_from: shared }]) =>
-        shared?.length || volumes?.some((one) => one.type !== 'tmpfs' && !one.read_only && !isCopiedFile(context, one)),
+      ([member, { volumes, volumes_from: shared }]) =>
+        shared?.length ||
+        context.target.imageVolumes?.get(member)?.length ||
+        volumes?.some((one) => one.type !== 'tmpfs' && !one.read_only && !isCopiedFile(context, one)),
     );
   if (hasData && deploy?.update_config?.order === undefined)
     context.warn(

@@ -39,7 +39,8 @@ export function withImageHealthCheck({ project, target }: ServiceContext, name: 
 
 /** Whether a service is known to have no health check. `up` converts a project again when it has read the local images. */
 export function lacksHealthCheck(context: ServiceContext, name: string): boolean {
-  const { local, imageHealthChecks } = context.target;
+  const { local, imageHealthChecks, readsImagesLater } = context.target;
+  if (readsImagesLater) return false;
   return (
     (local === undefined || imageHealthChecks !== undefined) && !hasHealthCheck(withImageHealthCheck(context, name))
   );

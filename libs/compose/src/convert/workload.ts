@@ -113,7 +113,10 @@ function reportRestartDifferences(context: ServiceContext, kind: string): void {
 
 function strategyOf(context: ServiceContext): DeploymentStrategy {
   const { parallelism = 1, order, failure_action: onFailure = 'pause' } = context.service.deploy?.update_config ?? {};
-  if (onFailure !== 'pause') context.warn('deploy.update_config.failure_action', 'a failed update pauses');
+  // A release returns by itself, unless the key says otherwise.
+  const isRelease = context.target.isManaged && context.target.local === undefined && context.target.isServer !== true;
+  if (onFailure === 'continue' || (onFailure === 'rollback' && !isRelease))
+    context.warn('deploy.update_config.failure_action', 'a failed update pauses');
   const step = parallelism === 0 ? '100%' : parallelism;
   const rollingUpdate =
     order === 'start-first' ? { maxSurge: step, maxUnavailable: 0 } : { maxSurge: 0, maxUnavailable: step };

@@ -60,6 +60,10 @@ export function isDerived({ resource, object }: SavedObject): boolean {
   if (resource === CLAIMS) return controllerOf(object)?.kind === 'Pod';
   if (resource === 'core/endpoints') return 'endpoints.kubernetes.io/managed-by' in labels;
   if (resource === 'core/configmaps') return name === 'kube-root-ca.crt';
+  // A restored Release would run again. The ConfigMap and the Secret that record a release are restored.
+  if (resource === 'compose.nestor.dev/releases') return true;
+  if (resource === 'core/secrets')
+    return object.metadata?.ownerReferences?.[0]?.apiVersion.startsWith('compose.nestor.dev/') === true;
   return ['core/events', 'events.k8s.io/events', 'coordination.k8s.io/leases'].includes(resource);
 }
 

@@ -49,7 +49,7 @@ export function commandOf(
     const argv = ['setpriv', '--pdeathsig', 'TERM', 'nats-server', '--config', file] as const;
     return { argv, env: inheritedVariables(), hasChannel: false };
   }
-  const names = name === 'controllers' ? electedComponents().map((one) => one.name) : [name];
+  const names = name === 'controllers' ? electedComponents('servers').map((one) => one.name) : [name];
   const wiring = wiringOf(server, servers);
   const variables = names.flatMap((component) => {
     const prefix = component.toUpperCase().replaceAll('-', '_');
@@ -134,7 +134,8 @@ function wiringOf(
   servers: readonly ServerAddress[],
 ): Readonly<Record<string, Variables>> {
   const { name, address } = self;
-  const lineage = lineageOf(self.recoveries?.at(-1));
+  const recovery = self.recoveries?.at(-1);
+  const lineage = lineageOf(recovery);
   const { virtualAddress = '', trustedNetworks = [] } = config.options;
   const machine = { RESERVED_PORTS: reservedPorts(config).join(), VIRTUAL_ADDRESS: virtualAddress };
   const { LOAD_BALANCER_POOL, LOAD_BALANCER_ADDRESSES } = config.environmentOf('service-controller');
@@ -159,6 +160,7 @@ function wiringOf(
       NATS_URL: `tls://${address}:${serverPorts.nats}`,
       SERVERS_FILE: directory.serversFile,
       UPLOADS_DIR: directory.uploads,
+      SERVES_RELEASES: 'true',
       SUPERVISOR_PORT: String(serverPorts.supervisor),
       ...(existsSync(directory.encryptionFile) && { ENCRYPTION_PROVIDER_CONFIG: directory.encryptionFile }),
     },
@@ -166,6 +168,7 @@ function wiringOf(
       DELETED_VOLUME_RETENTION: `${config.options.deletedVolumeRetention}ms`,
       ...(lineage !== undefined && { STORE_LINEAGE: lineage }),
     },
+    'release-controller': recovery === undefined ? {} : { STORE_RECOVERED_AT: recovery.time },
     dns: { LISTEN_ADDRESS: `${address}:${serverPorts.dns}`, DNS_CLIENTS: dnsClients },
     autoscaler: { LISTEN_ADDRESS: `${address}:${serverPorts.metricsApi}` },
     logs: { LISTEN_ADDRESS: `${address}:${serverPorts.logsApi}` },

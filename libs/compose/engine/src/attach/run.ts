@@ -8,7 +8,7 @@ import { type LivePod, podStateOf } from '../state/pod-state';
 import { type LiveObject } from '../state/project-objects';
 import { failureOf } from '../state/service-state';
 import { type Session } from '../state/session';
-import { startProject } from '../up/up';
+import { startProject } from '../release/up';
 import { LogPrinter } from './logs';
 import { createOneOffPod, type RunOptions } from './one-off';
 import { INTERRUPTED } from './wait';

@@ -6,7 +6,7 @@ import { hasExited } from '../control/workload-control';
 import { POLL_MS, type ProjectObjects } from '../state/project-objects';
 import { checkServiceNames, type ReplicaPod, replicaPods } from '../state/replicas';
 import { type Session } from '../state/session';
-import { startProject } from '../up/up';
+import { startProject } from '../release/up';
 import { type UpRequest, memberNames } from '../up/up-flags';
 import { withLogs } from './logs';
 

@@ -1,5 +1,6 @@
 import { resources } from '#api';
 import { directoryLabel, labelValue, projectLabel } from '#compose';
+import { describeRelease } from '#compose/releases';
 import { ignoring } from '#machinery';
 import { type Deletion, type Plan, type PlanFlags, runPlan } from '#plans';
 import { isPodTerminal } from '#pods';
@@ -8,7 +9,13 @@ import { deleteVersionHolds } from '../state/held-versions';
 import { removeNamespaceIfEmpty } from '../state/namespace';
 import { recordNodePaths } from '../state/node-paths';
 import { isClaim, isWorkload, type LiveObject, serviceOf, shownName, writtenDigest } from '../state/project-objects';
-import { deleteReleases, listReleases } from '../state/releases';
+import { deleteRecords, listRecords } from '../state/records';
+import {
+  deleteReleaseObjects,
+  listReleaseObjects,
+  listUnfinishedReleases,
+  requestCancel,
+} from '../state/release-objects';
 import { checkServiceNames } from '../state/replicas';
 import { describeClaimDeletions } from '../state/retained-data';
 import { planDialog, type Session } from '../state/session';
@@ -47,9 +54,34 @@ export function down(session: Session, named: readonly string[], options: DownOp
   return runPlan(planDialog(session), options, {
     collect: () => collectDown(session, named, options),
     plan: (facts) => planDown(session.objects.project, facts),
-    apply: (_, facts) => applyDown(session, named, facts, options),
+    apply: async (_, facts) => {
+      if (!(await cancelReleases(session))) return applyDown(session, named, facts, options);
+      // The releases may have added services. Only the volumes of the plan are deleted.
+      const { selected, doomed } = facts;
+      return applyDown(session, named, { ...(await collectDown(session, named, options)), selected, doomed }, options);
+    },
     isQuiet: true,
   });
+}
+
+/** A cluster of `nestor up` has no Releases. */
+function hasServers({ cluster }: Session): boolean {
+  return cluster.local?.isServer !== false;
+}
+
+/** A release that went on would bring the services back. Resolves with whether there was one. */
+async function cancelReleases(session: Session): Promise<boolean> {
+  const { objects, reporter } = session;
+  const unfinished = hasServers(session) ? await listUnfinishedReleases(objects) : [];
+  if (unfinished.length === 0) return false;
+  for (const release of unfinished.toReversed()) {
+    reporter.say(reporter.escape(`Cancelling ${describeRelease(release)}`));
+    await requestCancel(objects, release, 'keep');
+  }
+  await objects.waitUntil(`release/${unfinished[0]?.metadata?.name}`, 'cancelled', async () =>
+    (await listUnfinishedReleases(objects)).every(({ spec }) => spec.cancel === undefined),
+  );
+  return true;
 }
 
 async function collectDown(session: Session, named: readonly string[], options: DownOptions): Promise<DownFacts> {
@@ -123,8 +155,10 @@ async function applyDown(
   if (named.length === 0) reportKeptServices(session, staying);
   const isWholeProject = staying.length === 0 && named.length === 0;
   if (isWholeProject) await deleteVersionHolds(objects);
-  const releases = isWholeProject ? await listReleases(objects) : [];
-  await deleteReleases(objects, releases);
+  const releases = isWholeProject ? await listRecords(objects) : [];
+  await deleteRecords(objects, releases);
+  if (isWholeProject && hasServers(session))
+    await deleteReleaseObjects(objects, (await listReleaseObjects(objects)) ?? []);
   if (releases.length > 0) reporter.say(`Releases of ${objects.project} removed`);
   await removeOrKeepClaims(session, named, facts, options);
   if (await removeNamespaceIfEmpty(objects)) reporter.say(`Namespace ${objects.namespace} removed`);

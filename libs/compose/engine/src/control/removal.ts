@@ -15,17 +15,22 @@ import {
 import { dependsOnAnnotation } from '../state/revisions';
 import { type LiveWorkload } from '../state/service-state';
 
+/** The part of a `Project` that tells which services the files have. */
+interface ServiceNames extends Pick<Project, 'selected'> {
+  readonly services: Readonly<Record<string, unknown>>;
+}
+
 export interface Scope {
   readonly objects: ProjectObjects;
   /** Undefined if no file was read. */
-  readonly project?: Project;
+  readonly project?: ServiceNames;
   readonly removesOrphans: boolean;
   /** If it is not empty, no other services are removed. */
   readonly named?: readonly string[];
 }
 
 /** Whether the object belongs to a service of the files, also to one of an inactive profile. */
-export function isDeclared(object: LiveObject, project?: Project): boolean {
+export function isDeclared(object: LiveObject, project?: ServiceNames): boolean {
   return belongsTo(object, Object.keys(project?.services ?? {}));
 }
 

@@ -1,8 +1,9 @@
 // A release records the cluster's objects instead of the plan, so that it is complete after an `up` of only some services or files.
-import { type Deployment, type Job, resources, type Secret, type Service } from '#api';
+import { type Deployment, type Job, type PodTemplateSpec, resources, type Secret, type Service } from '#api';
 import { digestOf, type Manifest, objectId } from '#compose';
-import { readPins } from '#images/pins';
-import { compareText } from '#machinery';
+import { readPins, taggedName } from '#images/pins';
+import { compareText, jsonEquals } from '#machinery';
+import { containersOf, splitDigest } from '../state/image-facts';
 import { isClaim, isWorkload, type LiveObject, type ProjectObjects, writtenDigest } from '../state/project-objects';
 import { pinImages, plannedRevision } from '../state/revisions';
 import { type LiveWorkload, selectPods } from '../state/service-state';
@@ -34,8 +35,28 @@ export async function takeSnapshot(objects: ProjectObjects) {
   return { owned, pods, manifests, digest: digestOf(parts) };
 }
 
+/** Like `describePods`, for workloads of different versions: earlier ones named no port, and gave images no digest. */
+export function haveSamePods(first: LiveWorkload, second: LiveWorkload): boolean {
+  const [a, b] = [first, second].map((workload) => {
+    const plain = structuredClone(workload) as Deployment & LiveWorkload;
+    const digests: (string | undefined)[] = [];
+    for (const container of containersOf(plain.spec?.template as PodTemplateSpec)) {
+      const { name, digest } = splitDigest(container.image ?? '');
+      digests.push(digest);
+      container.image = taggedName(name) ?? name;
+      // The revision covers the ports of the files.
+      delete container.ports;
+    }
+    return { pods: describePods(plain), digests };
+  });
+  const contradicts = a!.digests.some(
+    (digest, index) => digest !== undefined && (b!.digests[index] ?? digest) !== digest,
+  );
+  return !contradicts && jsonEquals(a!.pods, b!.pods);
+}
+
 /** Equal for workloads whose pods have the same images and settings. */
-export function describePods(workload: LiveWorkload): unknown {
+function describePods(workload: LiveWorkload): unknown {
   const { template } = (workload as Deployment).spec ?? {};
   return template && [plannedRevision(workload), template.spec, [...readPins(template)]];
 }

@@ -17,7 +17,7 @@ import { commandOf, exitCodeOf } from '../attach/exec';
 import { type LivePod } from '../state/pod-state';
 import { listRunningPods } from '../state/replicas';
 import { type Session } from '../state/session';
-import { up, type UpSummary } from '../up/up';
+import { up, type UpSummary } from '../release/up';
 import { ContainerFiles } from './container-files';
 import { type Owner, packFiles } from './file-archive';
 import { WatchedFiles } from './watched-files';

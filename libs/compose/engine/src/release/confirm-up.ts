@@ -4,17 +4,32 @@ import { selectAnonymousVolumes } from '../control/removal';
 import { type LiveObject } from '../state/project-objects';
 import { describeClaimDeletions } from '../state/retained-data';
 import { planDialog, type Session } from '../state/session';
-import { isRecreated, type UpRequest } from './up-flags';
+import { formatChanges, type ReleasePlan } from '../up/describe-changes';
+import { isRecreated, type UpRequest } from '../up/up-flags';
+import { previewUp } from './up';
 
-/** Has the deletions of `up --renew-anon-volumes` confirmed before anything is built, and then calls `start`. Any other `up` deletes no volume. */
-export function confirmUp(
+/**
+ * Has the deletions of `up --renew-anon-volumes` confirmed before anything is built, and then calls `start`. Any other `up` deletes no volume.
+ * @returns the plan of a dry run on a remote cluster
+ */
+export async function confirmUp(
   session: Session,
   project: Project,
   request: UpRequest & PlanFlags,
   start: () => Promise<void>,
-): Promise<void> {
+): Promise<ReleasePlan | undefined> {
   const services = request.deps === false && request.named.length > 0 ? request.named : project.selected;
-  return runPlan(planDialog(session), request, {
+  // On this machine, the plan depends on images that may have to be pulled first.
+  const preview =
+    request.dryRun && session.cluster.local === undefined ? await previewUp(session, project, request) : undefined;
+  const built = services.filter((name) => project.services[name]?.build && request.build !== false);
+  const details = preview && [
+    ...formatChanges(preview).map((line) => `  ${session.reporter.escape(line)}`),
+    ...(built.length > 0
+      ? [`A dry run builds nothing. If their images change, these are replaced too: ${built.join(', ')}.`]
+      : []),
+  ];
+  await runPlan(planDialog(session), request, {
     collect: async () => {
       const claims = request.renewAnonVolumes === true ? await findRenewedClaims(session, services, request) : [];
       return { claims, deletes: await describeClaimDeletions(session, claims) };
@@ -23,6 +38,7 @@ export function confirmUp(
       kind: 'compose-up',
       lines: [
         `This creates or updates ${services.join(', ')}, and removes the services that the files no longer have.`,
+        ...(details ?? []),
       ],
       deletes,
       keeps: [deletes.length > 0 ? 'all other volumes' : 'all volumes'],
@@ -32,6 +48,7 @@ export function confirmUp(
     apply: start,
     isQuiet: true,
   });
+  return preview;
 }
 
 async function findRenewedClaims(

@@ -6,13 +6,13 @@ import { createOneOffPod } from '../attach/one-off';
 import { ServiceStarter } from '../control/start-services';
 import { startWorkload, stopWorkload } from '../control/workload-control';
 import { Shop } from '../engine.fixture';
-import { listReleases } from '../state/releases';
-import { buildImages } from './build-images';
+import { listRecords } from '../state/records';
+import { buildImages } from '../up/build-images';
 import { rollback } from './rollback';
 import { startProject } from './up';
-import { type UpRequest } from './up-flags';
+import { type UpRequest } from '../up/up-flags';
 
-jest.mock('./build-images');
+jest.mock('../up/build-images');
 
 const app = 'docker.io/library/app:latest';
 const idOf = (version: string): string => `sha256:${version.repeat(64)}`;
@@ -89,7 +89,7 @@ describe('up', () => {
     expect(versions()).toEqual(['a', 'a', 'a']);
     expect(await shop.replacedBy(() => up('b'))).toEqual(['web', 'worker']);
     expect(versions()).toEqual(['b', 'b', 'b']);
-    expect((await listReleases(shop.session().objects)).at(-1)?.images.match(/\(b{12}\)/g)).toHaveLength(3);
+    expect((await listRecords(shop.session().objects)).at(-1)?.images.match(/\(b{12}\)/g)).toHaveLength(3);
   });
 
   it('pins the pod that fills a new volume', async () => {

@@ -3,7 +3,7 @@ import { forbidden } from '#machinery';
 import { restart } from '../control/lifecycle';
 import { ServiceStarter } from '../control/start-services';
 import { Shop } from '../engine.fixture';
-import { createRelease, deleteReleases, listReleases, readRelease } from '../state/releases';
+import { createRecord, deleteRecords, listRecords, readRecord } from '../state/records';
 import { rollback, type RollbackOptions } from './rollback';
 
 const server = (image: string, keys = {}) => ({ image, restart: 'always', ...keys });
@@ -21,7 +21,7 @@ beforeEach(() => {
   shop = new Shop();
 });
 const back = (options: Partial<RollbackOptions> = {}) => rollback(shop.session(), { waitTimeout: 60, ...options });
-const releases = () => listReleases(shop.session().objects);
+const releases = () => listRecords(shop.session().objects);
 const history = async () => (await releases()).map(({ number, status, command }) => `${number} ${status} ${command}`);
 const spec = (name: string) => shop.api.get(resources.deployments, `shop/${name}`)!.spec!;
 const container = (name: string) => spec(name).template.spec!.containers[0]!;
@@ -82,7 +82,7 @@ it('records the whole project after an up of one service, as failed while anothe
 
 it('returns to the newest release after an up that was interrupted', async () => {
   for (const number of [1, 2, 3]) await shop.up(version(number));
-  await deleteReleases(shop.session().objects, (await releases()).slice(2));
+  await deleteRecords(shop.session().objects, (await releases()).slice(2));
   await back();
   expect(container('web').image).toBe('web:2');
 });
@@ -115,7 +115,7 @@ it.each([
 
 it('returns to what ran before the first recorded up', async () => {
   await shop.up(version(1));
-  await deleteReleases(shop.session().objects, await releases());
+  await deleteRecords(shop.session().objects, await releases());
   await shop.up(version(2));
   await back();
   expect(container('web').image).toBe('web:1');
@@ -152,9 +152,9 @@ it('refuses a release that was restored from another namespace, or has lost its 
   await shop.up(version(1));
   const { objects } = shop.session();
   const [first] = await releases();
-  const content = await readRelease(objects, first!);
+  const content = await readRecord(objects, first!);
   for (const { metadata } of content.manifests) metadata.namespace = 'original';
-  await createRelease(objects, { ...first!, number: 2 }, content);
+  await createRecord(objects, { ...first!, number: 2 }, content);
   await expect(back({ release: 2 })).rejects.toThrow('was made in the namespace original');
   shop.api.remove(resources.secrets, 'shop/shop.release-1');
   await expect(back({ release: 1 })).rejects.toThrow('is missing or damaged');

@@ -5,15 +5,18 @@ import { jsonEquals } from '#machinery';
 import { isWorkload, type LiveObject, type ProjectObjects } from './project-objects';
 import { isFromOlderVersion } from './revisions';
 import { type LiveWorkload } from './service-state';
-import { type Session } from './session';
+import { type ApiSession } from './session';
 
 /** The recorded paths and the paths of older workloads, by `CONTAINER:MOUNT_PATH`. */
-export async function findNodePaths(objects: ProjectObjects, owned: readonly LiveObject[]) {
+export async function findNodePaths(
+  objects: ProjectObjects,
+  owned: readonly LiveObject[] | Promise<readonly LiveObject[]>,
+) {
   const name = `${objectName(objects.project)}-node-paths`;
   const record = (await objects.find('ConfigMap', name)) as ConfigMap | undefined;
   const recorded = JSON.parse(record?.data?.['paths'] ?? '{}') as Record<string, string>;
   const paths = { ...recorded };
-  for (const { spec } of owned.filter(isWorkload).filter(isFromOlderVersion) as LiveWorkload[]) {
+  for (const { spec } of (await owned).filter(isWorkload).filter(isFromOlderVersion) as LiveWorkload[]) {
     const { containers = [], initContainers = [], volumes = [] } = spec?.template.spec ?? {};
     for (const container of [...initContainers, ...containers])
       for (const mount of container.volumeMounts ?? []) {
@@ -25,7 +28,7 @@ export async function findNodePaths(objects: ProjectObjects, owned: readonly Liv
 }
 
 /** Must be called before workloads are replaced or removed. */
-export async function recordNodePaths({ cluster, objects, reporter }: Session, owned: readonly LiveObject[]) {
+export async function recordNodePaths({ cluster, objects, reporter }: ApiSession, owned: readonly LiveObject[]) {
   if (cluster.local?.isServer === false) return;
   const { name, record, paths, isRecorded } = await findNodePaths(objects, owned);
   if (isRecorded) return;

@@ -3,12 +3,27 @@ import { type Progress } from '#images/build';
 import { formatDuration, UserError } from '#machinery';
 import { type LiveObject } from './project-objects';
 import { type Observation } from './service-state';
-import { type Session } from './session';
+import { type ApiSession } from './session';
 
 export interface Failure {
   readonly object: LiveObject;
   /** `service db is unhealthy` */
   readonly message: string;
+  /** Absent unless this service has started, and has failed itself. */
+  readonly service?: string;
+}
+
+export const afterServiceFailure =
+  'What has started keeps running. See nestor compose ps --all, and nestor compose logs SERVICE.';
+
+export class ServiceFailure extends UserError {
+  /** @param report the failures and their causes */
+  constructor(
+    readonly report: string,
+    readonly services: readonly string[],
+  ) {
+    super(`${report}\n\n${afterServiceFailure}`);
+  }
 }
 
 /** Another cluster may have to attach disks or add nodes first. */
@@ -19,11 +34,13 @@ export class Observer {
   private readonly startedAt: number;
   private readonly line: Progress;
 
+  /** @param spentMs how much of the limit has passed already */
   constructor(
-    private readonly session: Session,
+    private readonly session: ApiSession,
     private readonly limitMs: number,
+    spentMs = 0,
   ) {
-    this.startedAt = session.objects.clock.monotonic();
+    this.startedAt = session.objects.clock.monotonic() - spentMs;
     this.line = session.reporter.startProgress();
   }
 
@@ -62,7 +79,7 @@ export class Observer {
   }
 
   /** An error with the failures and their causes. */
-  async explain(failures: readonly Failure[]): Promise<UserError> {
+  async explain(failures: readonly Failure[]): Promise<ServiceFailure> {
     const { client, clock, namespace } = this.session.objects;
     this.line.end();
     // Only a failure needs the rules of `nestor why`.
@@ -75,7 +92,10 @@ export class Observer {
       causesOf(all, { kind: object.kind, namespace, name: object.metadata?.name ?? '' }),
     );
     const summary = failures.map(({ message }) => this.session.reporter.escape(message)).join('\n');
-    const next = 'What has started keeps running. See nestor compose ps --all, and nestor compose logs SERVICE.';
-    return new UserError([summary, formatProblems([...new Set(causes)]), next].filter(Boolean).join('\n\n'));
+    const report = [summary, formatProblems([...new Set(causes)])].filter(Boolean).join('\n\n');
+    return new ServiceFailure(
+      report,
+      failures.flatMap(({ service }) => service ?? []),
+    );
   }
 }

@@ -16,9 +16,9 @@ export type LiveObject = DeepReadonly<KubernetesObject> & { readonly kind: strin
 export type Change = 'created' | 'updated' | 'unchanged';
 
 /** On each object: the digest of what `up` wrote. Objects without it are not Nestor's to change or delete. */
-const digestAnnotation = 'compose.nestor.dev/digest';
+export const digestAnnotation = 'compose.nestor.dev/digest';
 /** On each object: digests of the paths of the Compose files that `up` was given, with commas between them. */
-const originAnnotation = 'compose.nestor.dev/declared-in';
+export const originAnnotation = 'compose.nestor.dev/declared-in';
 const STATE_LIMIT_MS = 10 * 60_000;
 export const POLL_MS = 200;
 

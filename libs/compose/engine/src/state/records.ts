@@ -1,17 +1,18 @@
-// A release is a ConfigMap, which viewers may read, and a Secret of the same name with the project's objects.
+// The record of a release is what ran after it: a ConfigMap, which viewers may read, and a Secret of the same name with the project's objects.
+// Version 0.3.0 reads and writes them too.
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { resources, type Secret } from '#api';
 import { labelValue, type Manifest, objectName, type ServicePlan } from '#compose';
 import { formatPins, pinAnnotation, readPins } from '#images/pins';
-import { errorMessage, ignoring, UserError } from '#machinery';
+import { errorMessage, hasReason, ignoring, UserError } from '#machinery';
 import { isWorkload, type ProjectObjects } from './project-objects';
 import { type LiveWorkload } from './service-state';
 
 /** Takes the place of the project's label, so that other commands do not load the releases. */
-const releaseLabel = 'compose.nestor.dev/release-of';
+export const releaseLabel = 'compose.nestor.dev/release-of';
 const MAX_UNPACKED_BYTES = 16 * 2 ** 20;
 
-export interface Release {
+export interface ReleaseRecord {
   readonly number: number;
   readonly time: string;
   /** Empty if it is unknown. */
@@ -23,62 +24,97 @@ export interface Release {
   readonly images: string;
   /** The digest of its snapshot. */
   readonly digest: string;
+  /** The UID of its Release, or a random one. Version 0.3.0 wrote neither this field nor the following ones. */
+  readonly id?: string;
+  readonly commit?: string;
+  readonly subject?: string;
+  readonly isDirty?: boolean;
+  /** For a failed release: the number of the release that it has returned to. */
+  readonly returnedTo?: number;
 }
 
-export interface ReleaseContent {
+export interface RecordContent {
   readonly manifests: readonly Manifest[];
   /** With the labels of services as keys and names. */
   readonly dependencies: Readonly<Record<string, ServicePlan['dependencies']>>;
 }
 
 /** Oldest first. */
-export async function listReleases({ client, namespace, project }: ProjectObjects): Promise<Release[]> {
+export async function listRecords({ client, namespace, project }: ProjectObjects): Promise<ReleaseRecord[]> {
   const labelSelector = `${releaseLabel}=${labelValue(project)}`;
   const { items } = await client.list(resources.configMaps, { namespace, labelSelector });
-  return items
-    .map(({ data }) => ({ ...data, number: Number(data?.['number']) }) as Release)
-    .sort((a, b) => a.number - b.number);
+  return items.map(({ data = {} }) => parseRecord(data)).sort((a, b) => a.number - b.number);
 }
 
-/** Rejects with AlreadyExists if a concurrent command has taken the number. */
-export async function createRelease(objects: ProjectObjects, release: Release, content: ReleaseContent): Promise<void> {
+function parseRecord({ number, isDirty, returnedTo, ...texts }: Readonly<Record<string, string>>): ReleaseRecord {
+  return {
+    ...texts,
+    number: Number(number),
+    ...(isDirty !== undefined && { isDirty: isDirty === 'true' }),
+    ...(returnedTo !== undefined && { returnedTo: Number(returnedTo) }),
+  } as ReleaseRecord;
+}
+
+/** The release that serves. Undefined if the last one has failed, and has not returned. */
+export function findCurrent(records: readonly ReleaseRecord[]): ReleaseRecord | undefined {
+  const last = records.at(-1);
+  return last?.status === 'deployed' ? last : records.find(({ number }) => number === last?.returnedTo);
+}
+
+export async function markReturn(objects: ProjectObjects, failed: ReleaseRecord, target: ReleaseRecord): Promise<void> {
+  const patch = { data: { returnedTo: String(target.number) } };
+  await ignoring(objects.client.patch(resources.configMaps, recordKey(objects, failed), 'merge', patch), 'NotFound');
+}
+
+/**
+ * Rejects with AlreadyExists if a concurrent command has taken the number.
+ * @param hasConfigMap completes an earlier call, which may have been interrupted
+ */
+export async function createRecord(
+  objects: ProjectObjects,
+  release: ReleaseRecord,
+  content: RecordContent,
+  hasConfigMap = false,
+): Promise<void> {
   const { client, project } = objects;
   const json = Buffer.from(JSON.stringify(content));
   if (json.length > MAX_UNPACKED_BYTES) throw new UserError('the objects of the project exceed 16 MiB');
-  const metadata = { ...releaseKey(objects, release), labels: { [releaseLabel]: labelValue(project) } };
+  const metadata = { ...recordKey(objects, release), labels: { [releaseLabel]: labelValue(project) } };
   const pins = content.manifests.filter(isWorkload).flatMap(({ spec }: LiveWorkload) => [...readPins(spec?.template)]);
-  await client.create(resources.configMaps, {
-    // The gateways keep these versions of uploaded images.
-    metadata: { ...metadata, annotations: { [pinAnnotation]: formatPins(pins) } },
-    data: { ...release, number: String(release.number) },
-  });
+  if (!hasConfigMap)
+    await client.create(resources.configMaps, {
+      // The gateways keep these versions of uploaded images.
+      metadata: { ...metadata, annotations: { [pinAnnotation]: formatPins(pins) } },
+      data: Object.fromEntries(Object.entries(release).map(([field, value]) => [field, String(value)])),
+    });
   try {
     await client.create(resources.secrets, { metadata, data: { 'v1.json.gz': gzipSync(json).toString('base64') } });
   } catch (error) {
-    await deleteReleases(objects, [release]);
+    if (hasConfigMap && hasReason(error, 'AlreadyExists')) return;
+    await deleteRecords(objects, [release]);
     throw error;
   }
 }
 
-export async function readRelease(objects: ProjectObjects, release: Release): Promise<ReleaseContent> {
-  const { name } = releaseKey(objects, release);
+export async function readRecord(objects: ProjectObjects, release: ReleaseRecord): Promise<RecordContent> {
+  const { name } = recordKey(objects, release);
   const secret = (await objects.find('Secret', name)) as Secret | undefined;
   try {
     const packed = Buffer.from(secret?.data?.['v1.json.gz'] ?? '', 'base64');
-    return JSON.parse(gunzipSync(packed, { maxOutputLength: MAX_UNPACKED_BYTES }).toString()) as ReleaseContent;
+    return JSON.parse(gunzipSync(packed, { maxOutputLength: MAX_UNPACKED_BYTES }).toString()) as RecordContent;
   } catch (error) {
     throw new UserError(`secret/${name} is missing or damaged (${errorMessage(error)}); choose another release`);
   }
 }
 
-export async function deleteReleases(objects: ProjectObjects, releases: readonly Release[]): Promise<void> {
-  for (const key of releases.map((release) => releaseKey(objects, release))) {
+export async function deleteRecords(objects: ProjectObjects, releases: readonly ReleaseRecord[]): Promise<void> {
+  for (const key of releases.map((release) => recordKey(objects, release))) {
     await ignoring(objects.client.delete(resources.secrets, key), 'NotFound');
     await ignoring(objects.client.delete(resources.configMaps, key), 'NotFound');
   }
 }
 
-function releaseKey({ namespace, project }: ProjectObjects, { number }: Release) {
+function recordKey({ namespace, project }: ProjectObjects, { number }: ReleaseRecord) {
   // No config or secret of a Compose file gets a name with a dot.
   return { namespace, name: `${objectName(project)}.release-${number}` };
 }

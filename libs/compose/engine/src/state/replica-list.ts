@@ -3,6 +3,7 @@ import { type ObjectClient } from '#client';
 import { labelValue, oneOffLabel, projectLabel, roleLabel, serviceLabel } from '#compose';
 import { compareText, countOf, type DeepReadonly, groupBy, UserError } from '#machinery';
 import { hostPortsOf } from '#pods';
+import { splitDigest } from './image-facts';
 import { splitByService } from './pod-members';
 import { type LivePod, type PodState, podStateOf } from './pod-state';
 import { serviceOf } from './project-objects';
@@ -48,8 +49,9 @@ export async function listReplicas(
   await checkServiceNames(session, named);
   const address = (await cluster.local?.readListenAddress()) ?? anyAddress;
   const onMachine = (port: Publisher): Publisher => (port.URL === anyAddress ? { ...port, URL: address } : port);
-  const services = await objects.list(resources.services);
-  const pods = await objects.list(resources.pods);
+  const [services, pods] = await Promise.all([objects.list(resources.services), objects.list(resources.pods)]);
+  // A release adds the digest to a tag.
+  const showImage = (image = ''): string => (cluster.local === undefined ? splitDigest(image).name : image);
   const forwarders = pods.filter(({ metadata }) => metadata?.labels?.[roleLabel]);
   const oneOffs = (withOneOffs ? pods : [])
     .map((pod) => ({ pod, service: pod.metadata?.labels?.[oneOffLabel] ?? '' }))
@@ -64,7 +66,7 @@ export async function listReplicas(
       Name: pod.metadata?.name ?? '',
       Names: pod.metadata?.name ?? '',
       ID: pod.metadata?.uid ?? '',
-      Image: pod.spec?.containers[0]?.image ?? '',
+      Image: showImage(pod.spec?.containers[0]?.image),
       Project: objects.project,
       Service: service,
       State: state.state,

@@ -4,7 +4,7 @@ import { ApiError, formatDuration, formatKey, hasReason, ignoring } from '#machi
 import { type Deletion } from '#plans';
 import { serversApi, type VolumeList } from '#servers-api';
 import { type LiveObject } from './project-objects';
-import { type Session } from './session';
+import { type ApiSession, type Session } from './session';
 
 /** What the deletion of each claim means for its data, in the order of `claims`. */
 export async function describeClaimDeletions(session: Session, claims: readonly LiveObject[]): Promise<Deletion[]> {
@@ -34,7 +34,7 @@ export async function describeClaimDeletions(session: Session, claims: readonly 
 }
 
 /** Tells the user that new claims start empty, although the data of deleted claims with their names is still there. */
-export async function reportRetainedData(session: Session, newClaims: readonly string[]): Promise<void> {
+export async function reportRetainedData(session: ApiSession, newClaims: readonly string[]): Promise<void> {
   if (newClaims.length === 0) return;
   const volumes = await listVolumes(session);
   if (typeof volumes === 'string') return;
@@ -49,7 +49,7 @@ export async function reportRetainedData(session: Session, newClaims: readonly s
 }
 
 /** `unknown` if the user may not ask the servers' API, or if that fails. No command of a project depends on the result. */
-async function listVolumes({ cluster, objects }: Session): Promise<VolumeList | 'no-servers' | 'unknown'> {
+async function listVolumes({ cluster, objects }: ApiSession): Promise<VolumeList | 'no-servers' | 'unknown'> {
   if (cluster.local?.isServer === false) return 'no-servers';
   const path = `/apis/${serversApi.group}/${serversApi.version}/namespaces/${objects.namespace}/volumes`;
   try {

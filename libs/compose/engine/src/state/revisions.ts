@@ -18,6 +18,23 @@ export const dependsOnAnnotation = 'compose.nestor.dev/depends-on';
 /** On the workloads of all versions that keep a project's directories in claims and its variables in Secrets. */
 export const formatAnnotation = 'compose.nestor.dev/format';
 
+/** On a workload: the rollout that has last started it. A rollout that goes on after a crash starts no Job twice. */
+const stampAnnotation = 'compose.nestor.dev/started-by';
+
+export function hasStamp(workload: LiveObject | undefined, stamp: string | undefined): boolean {
+  return stamp !== undefined && workload?.metadata?.annotations?.[stampAnnotation] === stamp;
+}
+
+/** A copy. */
+export function withStamp<T extends LiveObject>(workload: T, stamp: string | undefined): T {
+  const copy = structuredClone(workload);
+  if (stamp === undefined) return copy;
+  return {
+    ...copy,
+    metadata: { ...copy.metadata, annotations: { ...copy.metadata?.annotations, [stampAnnotation]: stamp } },
+  };
+}
+
 export function isFromOlderVersion({ metadata }: LiveObject): boolean {
   return metadata?.annotations?.[formatAnnotation] === undefined;
 }

@@ -60,10 +60,19 @@ export interface Session {
   readonly reporter: Reporter;
   /** Asks before a command deletes data. Absent if nobody can answer. */
   readonly prompt?: Partial<Omit<PlanDialog, 'say'>>;
+  /** Called when a release begins, with who carries it out. */
+  readonly onRelease?: (executor: 'controller' | 'command') => void;
   /** How the user has selected the project. */
   readonly source: ProjectOptions;
   /** Undefined if no file was read. */
   readonly project?: Project;
+}
+
+/** What a rollout needs. The release controller has no files, no terminal and no connection besides the bus. */
+export interface ApiSession {
+  readonly cluster: Pick<Cluster, 'client' | 'local'>;
+  readonly objects: ProjectObjects;
+  readonly reporter: Pick<Reporter, 'say' | 'warn' | 'startProgress' | 'escape'>;
 }
 
 /** For `runPlan`. */

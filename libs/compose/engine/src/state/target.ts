@@ -39,6 +39,7 @@ export async function describeLimits({ client, namespace }: ProjectObjects) {
   const sizes = quotas.flatMap(({ spec }) => spec?.hard?.['requests.storage'] ?? []);
   return {
     quotas,
+    hasNamespace: found !== undefined && found.metadata?.deletionTimestamp === undefined,
     isTeam: teamOf(found) !== undefined,
     forbidsHost: (labels['pod-security.kubernetes.io/enforce'] ?? 'privileged') !== 'privileged',
     storageQuota: Math.min(...sizes.map((size) => quantityToNumber(parseQuantity(size)))),

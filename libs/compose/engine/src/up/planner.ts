@@ -11,11 +11,13 @@ import {
 } from '#compose';
 import { type Pins } from '#images/pins';
 import { type DeepReadonly, jsonEquals, UserError } from '#machinery';
+import { keepCertificates, selectBlocking } from '../control/handover';
 import { ensureNamespace } from '../state/namespace';
+import { type LivePod } from '../state/pod-state';
 import { isClaim, isCurrent, isWorkload, type LiveObject, type ProjectObjects } from '../state/project-objects';
 import { withRevisions } from '../state/revisions';
 import { checkFreePorts } from '../state/target';
-import { checkAdmission } from './admission';
+import { checkAdmission, QuotaError } from './admission';
 import { type BuiltImages } from './build-images';
 import { Convergence } from './convergence';
 import { reportVisiblePasswords, saltOf, withPrivateValues } from './private-values';
@@ -24,19 +26,33 @@ import { type UpRequest, withoutDependencies, withoutNetworkObjects } from './up
 interface PlanRequest extends ProjectContext {
   readonly objects: ProjectObjects;
   readonly existing: readonly LiveObject[];
-  readonly quotas: readonly DeepReadonly<ResourceQuota>[];
+  readonly pods: readonly LivePod[];
+  readonly target: Target & { readonly quotas: readonly DeepReadonly<ResourceQuota>[]; readonly hasNamespace: boolean };
   readonly request: UpRequest;
   readonly findGone: (plan: Plan) => LiveObject[];
 }
 
 /** Plans an `up`, and finds what would fail before anything that runs is changed. `up` plans again when it knows the images. */
 export class Planner {
+  /** Whether the services that are gone must end before others start. Otherwise a renamed service keeps serving until then. */
+  removesFirst: boolean;
   private checked: Manifest[] = [];
+  /** Of the last conversion. Later ones take the salts of its Secrets. */
+  private converted: readonly Manifest[] = [];
   private pins: Pins = new Map();
 
-  constructor(private readonly given: PlanRequest) {}
+  constructor(private readonly given: PlanRequest) {
+    const { target, request } = given;
+    this.removesFirst = !isDeployed(target) || request.abortOnContainerExit === true;
+  }
 
-  async plan({ imageIds, pins }: BuiltImages, fromImages?: Partial<Target>): Promise<Plan> {
+  async plan(images: BuiltImages, fromImages?: Partial<Target>): Promise<Plan> {
+    const plan = this.convert(images, fromImages);
+    await this.check(plan);
+    return plan;
+  }
+
+  convert({ imageIds, pins }: BuiltImages, fromImages?: Partial<Target>): Plan {
     this.pins = pins;
     const { project, target, warn, request } = this.given;
     const { oneOff, named } = request;
@@ -49,7 +65,8 @@ export class Planner {
     if (oneOff !== undefined) plan = withoutNetworkObjects(plan, oneOff);
     if (request.deps === false && named.length > 0) plan = withoutDependencies(plan, named);
     plan = { ...plan, services: withRevisions(plan.services, imageIds) };
-    await this.check(plan);
+    keepCertificates(plan.objects, this.given.existing);
+    this.converted = plan.objects;
     return plan;
   }
 
@@ -69,7 +86,7 @@ export class Planner {
     const replaced = this.selectReplaced(withRevisions(plan.services, imageIds)).map(({ name }) => name);
     const services = plan.services.map((service) => {
       if (service.name === request.oneOff) return withPrivateValues(service, []);
-      return replaced.includes(service.name) ? withPrivateValues(service, [...existing, ...this.checked]) : service;
+      return replaced.includes(service.name) ? withPrivateValues(service, [...existing, ...this.converted]) : service;
     });
     const needed = services.flatMap(({ objects }) => objects);
     const kept = plan.objects.filter((one) => one.kind !== 'ConfigMap' || needed.map(objectId).includes(objectId(one)));
@@ -87,25 +104,38 @@ export class Planner {
     const manifests = [...plan.objects, ...plan.services.map(({ workload }) => workload)];
     if (jsonEquals(manifests, this.checked)) return;
     if (target.local !== undefined && target.isSimulated !== true) await checkFreePorts(objects, manifests);
-    await ensureNamespace(objects, plan.namespace);
+    // Without the namespace, the cluster can check nothing.
+    if (!target.hasNamespace && this.given.request.dryRun === true) return;
+    if (!target.hasNamespace) await ensureNamespace(objects, plan.namespace);
     const found = await Promise.all(plan.externals.map(({ kind, name }) => objects.find(kind, name)));
     throwAll(plan.externals.filter((_, index) => found[index] === undefined).map(({ error }) => error));
-    if (isDeployed(target)) await this.checkAdmission(plan, manifests);
     const isUnchanged = (one: Manifest) =>
       existing.some((live) => objectId(live) === objectId(one) && isCurrent(live, one));
     const changed = manifests.filter((one) => !isUnchanged(one));
-    for (const result of await Promise.allSettled(changed.map((manifest) => objects.check(manifest))))
-      if (result.status === 'rejected') throw result.reason;
+    const checks = [
+      isDeployed(target) && this.checkAdmission(plan, manifests),
+      ...changed.map((one) => objects.check(one)),
+    ];
+    for (const result of await Promise.allSettled(checks)) if (result.status === 'rejected') throw result.reason;
     this.checked = manifests;
   }
 
   private async checkAdmission(plan: Plan, manifests: readonly Manifest[]): Promise<void> {
-    const { objects, existing, quotas, findGone } = this.given;
+    const { objects, existing, target, pods, findGone } = this.given;
     const liveOf = (manifest: Manifest) => existing.filter((one) => objectId(one) === objectId(manifest));
     const replaced = new Set<Manifest>(this.selectReplaced(plan.services).map(({ workload }) => workload));
     const isKept = (one: Manifest): boolean => liveOf(one).some((live) => isClaim(live) || isCurrent(live, one));
     const changed = manifests.filter((one) => replaced.has(one) || !isKept(one));
-    const findEnding = () => [...changed.flatMap(liveOf), ...findGone(plan).filter(isWorkload)];
-    await checkAdmission(objects, quotas, changed, findEnding);
+    const gone = findGone(plan).filter(isWorkload);
+    const check = (removed: readonly LiveObject[]): Promise<void> =>
+      checkAdmission(objects, target.quotas, { changed, existing, removed, services: plan.services, pods });
+    const blocking = this.removesFirst ? gone : selectBlocking(gone, [...replaced], existing);
+    try {
+      await check(blocking);
+    } catch (error) {
+      if (!(error instanceof QuotaError) || blocking.length === gone.length) throw error;
+      await check(gone);
+      this.removesFirst = true;
+    }
   }
 }

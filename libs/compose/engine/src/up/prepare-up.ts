@@ -1,207 +1,233 @@
-import { type Deployment, type Ingress, resources, type Service } from '#api';
-import { objectId, type Plan, type Project, type Warn } from '#compose';
-import { pollUntil, UserError } from '#machinery';
+// The part of `up` that needs the files and the builder. It changes no service.
+import { type Deployment, resources } from '#api';
+import { type Plan, type Project, type Target, type Warn } from '#compose';
+import { type Pins, readPins, uploadedImages } from '#images/pins';
+import { ignoring, UserError } from '#machinery';
 import { declaredDependencies } from '../control/lifecycle';
-import {
-  formatServices,
-  isDeclared,
-  removeWithAnonymousVolumes,
-  type Scope,
-  selectRemovable,
-  uses,
-} from '../control/removal';
-import { ServiceStarter, type StartOptions } from '../control/start-services';
-import { whileHoldingVersions } from '../state/held-versions';
-import { findNodePaths, recordNodePaths } from '../state/node-paths';
+import { formatServices, isDeclared, selectAnonymousVolumes } from '../control/removal';
+import { findNodePaths } from '../state/node-paths';
 import { Observer } from '../state/observer';
-import {
-  isClaim,
-  isWorkload,
-  type LiveObject,
-  type ProjectObjects,
-  serviceOf,
-  shownName,
-  volumesByClaim,
-} from '../state/project-objects';
-import { listReplicas, type Replica } from '../state/replica-list';
-import { reportRetainedData } from '../state/retained-data';
+import { type LivePod } from '../state/pod-state';
+import { isWorkload, type LiveObject, volumesByClaim } from '../state/project-objects';
+import { findReleaseObjects, listReleaseObjects, type LiveRelease } from '../state/release-objects';
 import { imageIdsOf } from '../state/revisions';
 import { type Session } from '../state/session';
 import { describeLimits, describeTarget } from '../state/target';
+import { type BuiltImages } from './build-images';
 import { chooseImages } from './choose-images';
 import { Convergence } from './convergence';
 import { reportKeptVolumes, VolumeCopier } from './copy-volumes';
+import { type FilesContent, type PlannedService } from './files-content';
+import { findGone } from './gone-objects';
 import { findImageVolumes, type ImageVolumes } from './image-volumes';
+import { applyImageFacts, type FactsByService, ImageInspector, readDeployedFacts } from './inspect-images';
 import { Planner } from './planner';
-import { saltOf } from './private-values';
-import { requireOwnWrites, withRelease } from './record-release';
-import { isRecreated, memberNames, type UpRequest, withFlags, withGuests } from './up-flags';
+import { isRecreated, memberNames, pickFlags, type UpRequest, withFlags, withGuests } from './up-flags';
 
-const ADDRESS_WAIT = { timeoutMs: 5000, intervalMs: 200 };
-
-export interface UpSummary {
-  readonly project: string;
-  readonly namespace: string;
-  readonly replicas: readonly Replica[];
-  readonly domains: readonly string[];
+export interface PreparedUp {
+  readonly content: FilesContent;
+  readonly plan: Plan;
+  readonly convergence: Convergence;
+  readonly existing: readonly LiveObject[];
+  readonly pods: readonly LivePod[];
+  /** Undefined if no release controller is at hand, so that the command has to carry out the release itself. */
+  readonly releases: readonly LiveRelease[] | undefined;
 }
 
-/** Creates and updates the objects of a project, removes those that are gone, and waits for the services. */
-export function up(session: Session, project: Project, request: UpRequest): Promise<UpSummary> {
-  const change = () => converge(session, project, request);
-  if (session.cluster.local !== undefined) return change();
-  const command = ['up', ...request.named].join(' ');
-  const dependencies = declaredDependencies(project);
-  return withRelease(session, { command, dependencies, isForced: request.forceRecreate }, change);
+/** What runs, and what the cluster offers. */
+interface ClusterFacts extends Pick<PreparedUp, 'existing' | 'pods' | 'releases'> {
+  readonly target: Target & Awaited<ReturnType<typeof describeLimits>>;
+  /** Only with `releases`. */
+  readonly uploads: Pins | undefined;
 }
 
-async function converge(session: Session, project: Project, request: UpRequest): Promise<UpSummary> {
-  const { plan, pins, observer, removeUnused } = await startProject(session, project, request);
-  const workloads = plan.services.map(({ workload }) => workload);
-  if (session.cluster.local === undefined) await requireOwnWrites(session.objects, workloads, pins);
-  await removeUnused();
-  await checkLoadBalancers(session, plan, observer);
-  const replicas = await listReplicas(session);
-  observer.endWaiting();
-  const ingresses = plan.objects.filter(({ kind }) => kind === 'Ingress') as Ingress[];
-  const domains = ingresses.flatMap(({ spec }) => spec?.tls?.[0]?.hosts ?? []);
-  return { project: project.name, namespace: session.objects.namespace, replicas, domains };
+interface Preparation extends ClusterFacts {
+  readonly session: Session;
+  readonly project: Project;
+  readonly request: UpRequest;
+  readonly planner: Planner;
 }
 
-/** `up` until the services have started. Workloads that are gone are removed; `removeUnused` removes the other objects that are gone. */
-export async function startProject(session: Session, given: Project, request: UpRequest) {
+/** The plan with what the images declare. */
+interface ImagePlan extends BuiltImages {
+  readonly plan: Plan;
+  readonly facts?: FactsByService;
+  readonly volumes?: ImageVolumes;
+}
+
+/**
+ * Converts the project, builds and reads its images, and checks that the cluster would accept the result.
+ * With `dryRun`, it only converts and checks, with the images that are deployed.
+ */
+export async function prepareUp(session: Session, given: Project, flags: UpRequest): Promise<PreparedUp> {
   const { cluster, objects } = session;
   const { warn } = session.reporter;
-  const { oneOff } = request;
-  const project = withFlags(given, request, cluster.local !== undefined);
-  const [existing, machine, limits] = await Promise.all([
-    objects.owned(),
-    describeTarget(cluster, objects.namespace),
-    describeLimits(objects),
-  ]);
-  const { paths: nodePaths } = await findNodePaths(objects, existing);
-  const target = { ...machine, ...limits, nodePaths, claims: volumesByClaim(existing) };
-  const findGone = (plan: Plan): LiveObject[] => {
-    const started = { ...project, selected: plan.services.flatMap(memberNames) };
-    const scope = { objects, project: started, removesOrphans: request.removeOrphans === true };
-    return oneOff === undefined ? goneObjects(scope, plan, existing, warn) : [];
-  };
-  const planner = new Planner({ project, target, warn, objects, existing, request, quotas: limits.quotas, findGone });
-  const draft = await planner.plan({ imageIds: new Map(existing.flatMap(imageIdsOf)), pins: new Map() });
-  const chosen = await chooseImages(session, draft, existing, request);
-  const { pins } = chosen;
+  const project = withFlags(given, flags, cluster.local !== undefined);
+  const facts = await readCluster(session, flags);
+  const { existing, target, releases, uploads } = facts;
+  const request = { ...flags, leavesDeployed: flags.oneOff !== undefined && releases !== undefined };
+  const dependencies = declaredDependencies(project);
+  const goneFrom = (plan: Plan): LiveObject[] => findGone(objects, { ...plan, dependencies, flags: request }, existing);
+  const planner = new Planner({ ...facts, project, warn, objects, request, findGone: goneFrom });
+  const preparation = { ...facts, session, project, request, planner };
+  const hasNodeInspection = releases !== undefined && !target.isSimulated;
+  const {
+    plan,
+    pins,
+    facts: imageFacts,
+    volumes,
+  } = await (hasNodeInspection ? planWithNodes : planWithLocalImages)(preparation);
 
-  const observer = new Observer(session, request.waitTimeout * 1000);
-  const copier = new VolumeCopier(objects, observer, warn, pins);
-  const images = target.isSimulated ? undefined : await cluster.local?.openImages();
-  if (!target.isSimulated && images === undefined)
-    warn(undefined, "on this cluster, an image's VOLUME keeps its data only if it is listed under volumes");
-  const volumes =
-    images &&
-    (await findImageVolumes(withGuests(draft.services), images, {
-      project,
-      objects,
-      copier,
-      warn,
-      pull: request.pull,
-    }));
-  if (oneOff !== undefined) for (const paths of [volumes?.claimed, volumes?.inContainer]) paths?.delete(oneOff);
-  const plan = await planner.plan(chosen, {
-    imageVolumes: volumes?.claimed,
-    imageHealthChecks: volumes?.healthChecks,
-  });
   planner.reportVisibleValues(plan);
-  const { services } = plan;
-  const isForced = (name: string): boolean => isRecreated(name, request);
+  const gone = goneFrom(plan);
+  const orphans = existing.filter((one) => isWorkload(one) && !isDeclared(one, project) && !gone.includes(one));
+  if (orphans.length > 0 && request.oneOff === undefined)
+    warn(undefined, `kept the services ${formatServices(orphans)} of other files; --remove-orphans removes them`);
+  const services = plan.services.map((service) => toPlannedService(service, imageFacts));
   const convergence = new Convergence(objects, {
     services,
     existing,
     imageIds: volumes?.imageIds,
     pins,
+    uploads,
     flags: request,
   });
   if (volumes !== undefined) protectContainerData(services, volumes, convergence, request, warn);
-  const unstable = convergence
-    .withoutStableAddress()
-    .filter((name) => !isForced(name))
-    .join(', ');
-  if (unstable !== '')
+  const isForced = (name: string): boolean => isRecreated(name, request);
+  const unstable = convergence.withoutStableAddress().filter((name) => !isForced(name));
+  if (unstable.length > 0)
     warn(
       undefined,
-      `an older version has started ${unstable}, whose addresses change with each new container; run up --force-recreate once, or restart clients such as nginx`,
+      `an older version has started ${unstable.join(', ')}, whose addresses change with each new container; run up --force-recreate once, or restart clients such as nginx`,
     );
-  const selected = services.flatMap(memberNames);
-  await recordNodePaths(session, existing);
-  if (request.renewAnonVolumes === true) await removeWithAnonymousVolumes(objects, existing, selected.filter(isForced));
-  else reportKeptVolumes(services, existing, warn);
-
-  const remove = async (gone: readonly LiveObject[]): Promise<void> => {
-    await objects.remove(gone);
-    for (const object of gone) observer.say(`Removed ${shownName(object)}`);
+  const renewed = request.renewAnonVolumes === true ? services.flatMap(memberNames).filter(isForced) : [];
+  if (request.renewAnonVolumes !== true) reportKeptVolumes(plan.services, existing, warn);
+  const keepsFailure = (name: string): boolean =>
+    memberNames(services.find((one) => one.name === name)!).some((member) =>
+      ['pause', 'continue'].includes(project.services[member]?.deploy?.update_config?.failure_action ?? ''),
+    );
+  const content: FilesContent = {
+    type: 'files',
+    files: objects.files,
+    services,
+    objects: plan.objects,
+    declared: [...plan.declared],
+    dependencies,
+    pins: [...pins],
+    uploads: uploads && [...uploads],
+    localImageIds: volumes && [...volumes.imageIds],
+    renewedClaims: selectAnonymousVolumes(objects, existing, renewed).claims.map(({ metadata }) => metadata?.uid ?? ''),
+    removesFirst: planner.removesFirst,
+    keptOnFailure: services.map(({ name }) => name).filter(keepsFailure),
+    flags: pickFlags(request),
   };
-  const gone = await withoutRevisionData(objects, plan, findGone(plan));
-  // Workloads go first, because they hold ports. Policies go last, so that no pod is unprotected.
-  await remove(gone.filter(isWorkload));
-  // Old Secrets also go now, so that failed updates do not collect them.
-  await objects.delete(gone.filter(saltOf));
-  const newClaims: string[] = [];
-  for (const object of plan.objects)
-    if ((await objects.apply(object)) === 'created' && isClaim(object)) newClaims.push(object.metadata.name);
-  await reportRetainedData(session, newClaims);
-  const startable = services.map((service) => ({
-    ...service,
-    start: service.name === oneOff ? undefined : () => convergence.apply(service),
-  }));
-  const hasToWait =
-    withGuests(services).some((one) => one.volumeCopy) || services.some((one) => one.dependencies.length > 0);
-  await whileHoldingVersions(session, hasToWait ? pins : new Map(), existing, async () => {
-    await copier.copyAll(withGuests(services));
-    await new ServiceStarter(startable, objects, observer, { warn, goal: goalOf(request) }).run();
+  return { content, plan, convergence, existing, pods: facts.pods, releases };
+}
+
+/** All at once, because each request is a round trip. */
+async function readCluster({ cluster, objects }: Session, { oneOff }: UpRequest): Promise<ClusterFacts> {
+  const { client, namespace } = objects;
+  const isRemote = cluster.local === undefined;
+  const owned = objects.owned();
+  const [existing, machine, limits, { paths: nodePaths }, pods, releases, uploaded] = await Promise.all([
+    owned,
+    describeTarget(cluster, namespace),
+    describeLimits(objects),
+    findNodePaths(objects, owned),
+    objects.list(resources.pods),
+    isRemote ? (oneOff === undefined ? findReleaseObjects : listReleaseObjects)(objects) : undefined,
+    isRemote ? ignoring(client.list(uploadedImages, { namespace }), 'NotFound', 'Forbidden') : undefined,
+  ]);
+  const target = { ...machine, ...limits, nodePaths, claims: volumesByClaim(existing) };
+  const uploads = releases && new Map(uploaded?.items.map(({ spec }) => [spec.image, spec.versions[0]?.id ?? '']));
+  return { existing, pods, releases, target, uploads };
+}
+
+function deployedImages(existing: readonly LiveObject[]): BuiltImages {
+  return { imageIds: new Map(existing.flatMap(imageIdsOf)), pins: new Map() };
+}
+
+/** A dry run builds nothing. */
+async function buildOrKeep({ session, existing, request }: Preparation, draft: Plan): Promise<BuiltImages> {
+  return request.dryRun === true ? deployedImages(existing) : chooseImages(session, draft, existing, request);
+}
+
+/** For a cluster on this machine, and for clusters whose images cannot be read at all. */
+async function planWithLocalImages(preparation: Preparation): Promise<ImagePlan> {
+  const { session, project, request, planner, existing, target } = preparation;
+  const { objects, cluster } = session;
+  const { warn } = session.reporter;
+  const draft = await planner.plan(deployedImages(existing));
+  const chosen = await buildOrKeep(preparation, draft);
+  const images = target.isSimulated ? undefined : await cluster.local?.openImages();
+  if (!target.isSimulated && images === undefined)
+    warn(undefined, "on this cluster, an image's VOLUME keeps its data only if it is listed under volumes");
+  const copier = new VolumeCopier(objects, new Observer(session, request.waitTimeout * 1000), warn, chosen.pins);
+  const search = { project, objects, copier, warn, pull: request.pull };
+  const volumes = images && (await findImageVolumes(withGuests(draft.services), images, search));
+  if (request.oneOff !== undefined)
+    for (const paths of [volumes?.claimed, volumes?.inContainer]) paths?.delete(request.oneOff);
+  const plan = await planner.plan(chosen, { imageVolumes: volumes?.claimed, imageHealthChecks: volumes?.healthChecks });
+  return { ...chosen, plan, volumes };
+}
+
+/** Only the images of services that get new pods anyway are read, so an unchanged service costs nothing and keeps its containers. */
+async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
+  const { session, project, request, planner, existing, uploads: latest = new Map() } = preparation;
+  const { objects } = session;
+  const { warn } = session.reporter;
+  const asInFiles = planner.convert(deployedImages(existing), { readsImagesLater: true }).services;
+  const targetWith = (facts: FactsByService) =>
+    applyImageFacts(asInFiles, facts, { project, warn, oneOff: request.oneOff });
+  const deployed = readDeployedFacts(asInFiles, existing);
+  const asDeployed = { ...targetWith(deployed), readsImagesLater: true };
+  const draft = await planner.plan(deployedImages(existing), asDeployed);
+  const chosen = await buildOrKeep(preparation, draft);
+  if (request.dryRun === true) return { ...chosen, plan: draft, facts: deployed };
+
+  const { services } = planner.convert(chosen, asDeployed);
+  const convergence = new Convergence(objects, {
+    services,
+    existing,
+    pins: chosen.pins,
+    uploads: latest,
+    flags: request,
   });
-  const unused = gone.filter((object) => !isWorkload(object) && !saltOf(object));
-  return { plan, services, pins, observer, removeUnused: () => remove(unused) };
-}
-
-function goalOf({ abortOnContainerExit, wait, detach, oneOff }: UpRequest): StartOptions['goal'] {
-  if (abortOnContainerExit === true || oneOff !== undefined) return 'started';
-  return wait === true || detach !== true ? 'healthy' : 'running';
-}
-
-/** Leaves out the variables and copied files that a pod still has, or that `rollout undo` would need. */
-async function withoutRevisionData(objects: ProjectObjects, plan: Plan, gone: LiveObject[]): Promise<LiveObject[]> {
-  const staying = plan.services.map(({ workload }) => serviceOf(workload));
-  const data = gone.filter((one) => ['Secret', 'ConfigMap'].includes(one.kind) && staying.includes(serviceOf(one)));
-  if (data.length === 0) return gone;
-  const users = [
-    ...(await objects.list(resources.pods)),
-    ...(await objects.list(resources.replicaSets)),
-    ...(await objects.list(resources.controllerRevisions)).map((revision) => revision.data),
-    ...(await objects.owned()).filter(isWorkload),
-  ] as LiveObject[];
-  return gone.filter((one) => !data.includes(one) || !users.some((user) => uses(user, one)));
-}
-
-/** An event may be about the ports that the Service had before, so the address gets a moment to appear. */
-async function checkLoadBalancers({ objects, reporter }: Session, plan: Plan, observer: Observer): Promise<void> {
-  for (const planned of (plan.objects as Service[]).filter(({ spec }) => spec?.type === 'LoadBalancer')) {
-    const key = { namespace: objects.namespace, name: planned.metadata?.name ?? '' };
-    const read = () => objects.client.get(resources.services, key);
-    if (await pollUntil(objects.clock, ADDRESS_WAIT, async () => (await read()).status?.loadBalancer?.ingress?.[0]))
-      continue;
-    const [{ metadata }, { warnings }] = await Promise.all([read(), observer.observe()]);
-    const event = warnings.findLast(
-      (one) => one.involvedObject.uid === metadata?.uid && one.reason === 'SyncLoadBalancerFailed',
-    );
-    const problem = `the ports of ${serviceOf(planned)} are not published`;
-    observer.endWaiting();
-    if (event) throw new UserError(`${problem}: ${reporter.escape(event.message ?? '')}; choose other ports`);
-    reporter.warn(undefined, `${problem} yet, because service/${key.name} has no address`);
+  const isPulled = ({ workload }: PlannedService): boolean =>
+    workload.spec?.template.spec?.containers.some(({ imagePullPolicy }) => imagePullPolicy === 'Always') === true;
+  const outdated = services.filter((service) => {
+    if (request.oneOff !== undefined)
+      return service.name !== request.oneOff && convergence.findLive(service) === undefined;
+    return convergence.replaces(service) || (deployed.has(service.name) && isPulled(service));
+  });
+  const kept = outdated.flatMap((one) =>
+    convergence.keepsVersions(one) ? [...readPins(convergence.findLive(one)?.spec?.template)] : [],
+  );
+  const uploads = new Map([...latest, ...kept, ...chosen.pins]);
+  const observer = new Observer(session, request.waitTimeout * 1000);
+  const facts = await new ImageInspector({ objects, observer, warn, existing, uploads }).inspect(outdated, deployed);
+  observer.endWaiting();
+  const fromImages = targetWith(facts);
+  for (const service of outdated.filter((one) => !deployed.has(one.name) && convergence.findLive(one))) {
+    const paths = fromImages.imageVolumes?.get(service.name)?.join(', ');
+    if (paths)
+      warn(
+        undefined,
+        `the data of ${service.name} in VOLUME ${paths} ends with its present container; the new one gets a volume`,
+      );
   }
+  return { ...chosen, plan: await planner.plan(chosen, fromImages), facts };
+}
+
+function toPlannedService(service: Plan['services'][number], facts: FactsByService | undefined): PlannedService {
+  const { name, workload, dependencies, restart, volumeCopy } = service;
+  const guests = service.guests?.map((guest) => ({ name: guest.name, volumeCopy: guest.volumeCopy }));
+  return { name, workload, dependencies, restart, volumeCopy, guests, images: facts?.get(name) };
 }
 
 /** Older versions gave a `VOLUME` no claim. Files of a running database cannot be copied safely, so its container must stay. */
 function protectContainerData(
-  services: Plan['services'],
+  services: readonly PlannedService[],
   { inContainer }: ImageVolumes,
   convergence: Convergence,
   request: UpRequest,
@@ -219,15 +245,4 @@ function protectContainerData(
       warn(undefined, `${problem}, where a crash deletes it; ${remedy}`);
     }
   }
-}
-
-/** What the files no longer have. Warns about the services of other files, which stay. */
-function goneObjects(scope: Scope, plan: Plan, existing: readonly LiveObject[], warn: Warn): LiveObject[] {
-  const planned = [...plan.objects, ...plan.services.map(({ workload }) => workload)].map(objectId);
-  const kept = new Set([...planned, ...plan.declared]);
-  const gone = selectRemovable(scope, existing, (object) => object.kind === 'Pod' || kept.has(objectId(object)));
-  const orphans = existing.filter((one) => isWorkload(one) && !isDeclared(one, scope.project) && !gone.includes(one));
-  if (orphans.length > 0)
-    warn(undefined, `kept the services ${formatServices(orphans)} of other files; --remove-orphans removes them`);
-  return gone;
 }

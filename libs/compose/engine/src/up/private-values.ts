@@ -15,7 +15,7 @@ import { isConfigMapKey, isObject } from '#machinery';
 import { type LiveObject, serviceOf } from '../state/project-objects';
 
 /** On a Secret: a random text that is part of each visible digest, so that nobody can test guessed passwords against one. */
-const saltAnnotation = 'compose.nestor.dev/salt';
+export const saltAnnotation = 'compose.nestor.dev/salt';
 /** Shorter values appear in any manifest by chance. */
 const SHORTEST_PASSWORD = 6;
 const passwordName = /PASS|SECRET|TOKEN|KEY(?!CLOAK)/i;
@@ -27,6 +27,11 @@ const namingField = /^(name|namespace|image|(secret|claim|service)Name|compose\.
 /** Defined only for the Secrets of `withPrivateValues`. */
 export function saltOf({ metadata }: LiveObject): string | undefined {
   return metadata?.annotations?.[saltAnnotation];
+}
+
+/** The key of a variable in its Secret. */
+export function secretKeyOf(variable: string): string {
+  return isConfigMapKey(variable).length === 0 ? variable : digestOf(variable);
 }
 
 /** Moves the values to Secrets that are named after their content. So a change replaces the pods, and `rollout undo` restores it. */
@@ -59,18 +64,17 @@ export function withPrivateValues(service: ServicePlan, existing: readonly LiveO
     volume.secret = { secretName: addSecret(source, Object.entries(copy.data ?? {}), copy.binaryData), items };
     delete volume.configMap;
   }
-  const keyOf = (variable: string): string => (isConfigMapKey(variable).length === 0 ? variable : digestOf(variable));
   for (const container of [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]) {
     if (container.env === undefined) continue;
     // Kubernetes does not expand the values of a Secret, so they lose their escapes.
     const texts = container.env.map((one): [string, string] => [
-      keyOf(one.name),
+      secretKeyOf(one.name),
       one.value?.replaceAll('$$', '$') ?? '',
     ]);
     const secret = addSecret(`${container.name}-env`, texts);
     container.env = container.env.map((one) => ({
       name: one.name,
-      valueFrom: { secretKeyRef: { name: secret, key: keyOf(one.name) } },
+      valueFrom: { secretKeyRef: { name: secret, key: secretKeyOf(one.name) } },
     }));
   }
   if (secrets.length === 0 && service.objects.some(({ kind }) => kind === 'Secret')) addSecret(`${name}-salt`, []);

@@ -19,6 +19,12 @@ export interface UpOptions {
   readonly renewAnonVolumes?: boolean;
   readonly abortOnContainerExit?: boolean;
   readonly exitCodeFrom?: string;
+  /** False: a failed release stays as it is. */
+  readonly rollback?: boolean;
+  /** False: no volume gets a snapshot before a Job. */
+  readonly snapshot?: boolean;
+  /** Ends the releases and Jobs that are under way, instead of waiting for them. */
+  readonly replace?: boolean;
 }
 
 export interface UpRequest extends UpOptions {
@@ -28,19 +34,36 @@ export interface UpRequest extends UpOptions {
   readonly oneOff?: string;
   /** For a restart by `watch`: new pods get the versions of uploaded images that their predecessors had. */
   readonly keepsImages?: boolean;
+  /** For `run` on a cluster with releases: what is deployed stays as its release has made it. */
+  readonly leavesDeployed?: boolean;
+  readonly dryRun?: boolean;
+}
+
+/** The flags that a rollout needs. A command's options also have paths and handlers, which must not get into a release. */
+export function pickFlags(request: UpRequest): UpRequest {
+  const { named, waitTimeout, detach, wait, build, forceRecreate, renewAnonVolumes, removeOrphans } = request;
+  const { abortOnContainerExit, rollback, snapshot, replace, oneOff, keepsImages, leavesDeployed } = request;
+  return {
+    ...{ named, waitTimeout, detach, wait, build, forceRecreate, renewAnonVolumes, removeOrphans },
+    ...{ abortOnContainerExit, rollback, snapshot, replace, oneOff, keepsImages, leavesDeployed },
+  };
 }
 
 export function isRecreated(service: string, { forceRecreate, renewAnonVolumes, named }: UpRequest): boolean {
   return (forceRecreate === true || renewAnonVolumes === true) && (named.length === 0 || named.includes(service));
 }
 
+type Named = Pick<ServicePlan, 'name'>;
+
 /** The service, and the services that share its pod. */
-export function memberNames({ name, guests = [] }: ServicePlan): string[] {
+export function memberNames({ name, guests = [] }: Named & { readonly guests?: readonly Named[] }): string[] {
   return [name, ...guests.map((guest) => guest.name)];
 }
 
 /** The services, each followed by the services that share its pod. */
-export function withGuests(services: Plan['services']) {
+export function withGuests<Service extends { readonly guests?: readonly unknown[] }>(
+  services: readonly Service[],
+): (Service | NonNullable<Service['guests']>[number])[] {
   return services.flatMap((service) => [service, ...(service.guests ?? [])]);
 }
 

@@ -1,0 +1,1 @@
+export { ReleaseControllerModule } from './src/release-controller.module';

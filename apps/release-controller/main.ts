@@ -1,0 +1,4 @@
+import { main } from '#process';
+import { component } from './component';
+
+main(component);

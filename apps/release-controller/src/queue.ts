@@ -1,0 +1,76 @@
+// Decides which of a namespace's releases run, wait and end. It does no I/O.
+import { describeRelease, isFinished, type Release, type ReleasePhase } from '#compose/releases';
+import { compareText, groupBy, type Stored } from '#machinery';
+
+/** Each running release polls the API, so one namespace must not run any number of them. */
+const MAX_RUNNING_IN_NAMESPACE = 4;
+const KEPT_FINISHED = 10;
+
+export type Decision = { readonly release: Stored<Release> } & (
+  | { readonly action: 'run' | 'delete' }
+  | { readonly action: 'wait'; readonly message: string }
+  | { readonly action: 'end'; readonly phase: ReleasePhase; readonly message: string }
+);
+
+export interface QueueFacts {
+  readonly releases: readonly Stored<Release>[];
+  /** The UIDs of the releases that this process is carrying out. The cache may not show their start yet. */
+  readonly running: ReadonlySet<string>;
+  /** When the store last went back in time. */
+  readonly recoveredAt?: string;
+}
+
+/** The decisions must be applied in their order, so that a release has ended before its successor runs. */
+export function decideQueue(facts: QueueFacts): Decision[] {
+  const hasStarted = ({ metadata, status }: Stored<Release>): boolean =>
+    facts.running.has(metadata.uid) || (status?.phase ?? 'Waiting') !== 'Waiting';
+  const sorted = facts.releases.toSorted(
+    (a, b) =>
+      compareText(a.spec.submittedAt ?? '', b.spec.submittedAt ?? '') || compareText(a.metadata.name, b.metadata.name),
+  );
+  const decisions: Decision[] = [];
+  const heads: Stored<Release>[] = [];
+  for (const ofProject of groupBy(sorted, ({ spec }) => spec.project).values()) {
+    for (const release of ofProject.filter(isFinished).slice(0, -KEPT_FINISHED))
+      decisions.push({ action: 'delete', release });
+    const unfinished = ofProject.filter((one) => !isFinished(one));
+    const queue = unfinished.filter((release, index) => {
+      const ending = findEnding(release, hasStarted(release), unfinished.slice(index + 1), facts.recoveredAt);
+      if (ending !== undefined) decisions.push({ action: 'end', release, ...ending });
+      return ending === undefined;
+    });
+    const head = queue.find(hasStarted) ?? queue[0];
+    if (head === undefined) continue;
+    heads.push(head);
+    for (const release of queue.filter((one) => one !== head))
+      decisions.push({ action: 'wait', release, message: `Waiting for ${describeRelease(head)}` });
+  }
+  const startedFirst = [...heads.filter(hasStarted), ...heads.filter((one) => !hasStarted(one))];
+  for (const [index, release] of startedFirst.entries())
+    decisions.push(
+      index < MAX_RUNNING_IN_NAMESPACE || hasStarted(release)
+        ? { action: 'run', release }
+        : { action: 'wait', release, message: 'Waiting for the releases of other projects in the namespace' },
+    );
+  return decisions;
+}
+
+/** Undefined if the release goes on. A cancelled release that has started goes on too, because it has to clean up. */
+function findEnding(
+  { spec }: Stored<Release>,
+  hasStarted: boolean,
+  later: readonly Stored<Release>[],
+  recoveredAt: string | undefined,
+): { phase: ReleasePhase; message: string } | undefined {
+  if (Date.parse(spec.submittedAt ?? '') < Date.parse(recoveredAt ?? '')) {
+    const cause = 'The cluster was restored or recovered before this release had finished, so its Jobs may have run.';
+    const advice = 'Check the data, and then run nestor compose up or nestor compose rollback.';
+    return { phase: 'Interrupted', message: `${cause} ${advice}` };
+  }
+  const successor = later.findLast((one) => one.spec.replaces === true && one.spec.cancel === undefined);
+  if (successor !== undefined)
+    return { phase: 'Replaced', message: `It was replaced by ${describeRelease(successor)}.` };
+  if (spec.cancel !== undefined && !hasStarted)
+    return { phase: 'Cancelled', message: 'It was cancelled before it started, and changed nothing.' };
+  return undefined;
+}

@@ -1,0 +1,96 @@
+// Keeps a domain served while its service changes its name or its port.
+import { type Ingress, type NetworkPolicy, type PodTemplateSpec, type Service } from '#api';
+import { type Manifest, objectId } from '#compose';
+import { type DeepReadonly } from '#machinery';
+import { hostPortsOf, isPodTerminal } from '#pods';
+import { type LivePod } from '../state/pod-state';
+import { isClaim, isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
+import { type LiveWorkload } from '../state/service-state';
+import { uses } from './removal';
+
+/** The name of the container port behind a domain. Through it, one Service reaches old and new pods on different ports. */
+const portName = 'nestor-domain';
+
+/** The port of the Service behind a domain. Undefined for all other objects. */
+function domainPortOf(object: LiveObject | undefined): number | undefined {
+  const [first] = (object?.kind === 'Service' && (object as DeepReadonly<Service>).spec?.ports) || [];
+  return first?.name === 'domain' ? first.port : undefined;
+}
+
+export function hostsOf(objects: readonly LiveObject[]): string[] {
+  const ingresses = objects.filter(({ kind }) => kind === 'Ingress') as DeepReadonly<Ingress>[];
+  return ingresses.flatMap(({ spec }) => spec?.tls?.[0]?.hosts ?? []);
+}
+
+/**
+ * Names the domain's port in the template of new pods. The converter does not, because that would replace the pods of earlier versions.
+ * @param objects the project's objects that are no services
+ */
+export function nameDomainPort(workload: Manifest, objects: readonly LiveObject[]): void {
+  const port = objects.map((one) => serviceOf(one) === serviceOf(workload) && domainPortOf(one)).find(Boolean);
+  const container = (workload as { spec?: { template?: PodTemplateSpec } }).spec?.template?.spec?.containers[0];
+  if (!port || container === undefined || container.ports?.some(({ name }) => name === portName)) return;
+  const isSame = (one: NonNullable<typeof container.ports>[number]): boolean =>
+    one.containerPort === port && (one.protocol ?? 'TCP') === 'TCP';
+  const others = (container.ports ?? []).filter((one) => !isSame(one));
+  container.ports = [...others, { ...container.ports?.find(isSame), containerPort: port, name: portName }];
+}
+
+/** The services whose domain gets another port, each with whether its pods can hand their requests over. */
+export function findPortChanges(
+  wanted: readonly LiveObject[],
+  existing: readonly LiveObject[],
+  pods: readonly LivePod[],
+): Map<string, boolean> {
+  const changes = new Map<string, boolean>();
+  for (const service of wanted.filter((one) => domainPortOf(one) !== undefined)) {
+    const live: DeepReadonly<Service> | undefined = existing.find((one) => objectId(one) === objectId(service));
+    const [{ port, targetPort } = {}] = live?.spec?.ports ?? [];
+    if (port === undefined || (port === domainPortOf(service) && targetPort !== portName)) continue;
+    const own = pods.filter((pod) => serviceOf(pod) === serviceOf(service) && !isPodTerminal(pod));
+    const isNamed = (pod: LivePod) => pod.spec?.containers[0]?.ports?.some(({ name }) => name === portName);
+    changes.set(serviceOf(service) ?? '', own.every(isNamed));
+  }
+  return changes;
+}
+
+/** What stands for a domain's Service and NetworkPolicy while old and new pods have different ports. Undefined for other objects. */
+export function toInterimRoute(manifest: Manifest): Manifest | undefined {
+  if (!manifest.metadata.name.endsWith('-domain')) return undefined;
+  const copy = structuredClone(manifest);
+  if (domainPortOf(copy) !== undefined) (copy as Service).spec!.ports![0]!.targetPort = portName;
+  else if (copy.kind === 'NetworkPolicy') (copy as NetworkPolicy).spec!.ingress = [{ ports: [{ port: portName }] }];
+  else return undefined;
+  return copy;
+}
+
+/** A domain that moves to another service keeps its certificate, instead of having none until the next one is issued. */
+export function keepCertificates(wanted: readonly Manifest[], existing: readonly LiveObject[]): void {
+  const tlsOf = (object: object) => (object as Ingress).spec?.tls?.[0];
+  const live = existing.filter(({ kind }) => kind === 'Ingress');
+  const ingresses = wanted.filter(({ kind }) => kind === 'Ingress');
+  for (const main of ingresses.filter(({ metadata }) => metadata.name.endsWith('-domain'))) {
+    const isSameDomain = (one: LiveObject): boolean => hostsOf([one]).some((host) => hostsOf([main]).includes(host));
+    const predecessor = live.find((one) => objectId(one) === objectId(main)) ?? live.find(isSameDomain);
+    const isStillUsed = ingresses.some((one) => one !== main && objectId(one) === objectId(predecessor ?? {}));
+    if (predecessor === undefined || isStillUsed) continue;
+    for (const own of ingresses.filter((one) => serviceOf(one) === serviceOf(main)))
+      tlsOf(own)!.secretName = tlsOf(predecessor)?.secretName;
+  }
+}
+
+/** The workloads of `gone` that hold ports or volumes which the new ones may need. The others serve until their successors run. */
+export function selectBlocking(
+  gone: readonly LiveObject[],
+  successors: readonly LiveObject[],
+  existing: readonly LiveObject[],
+): LiveObject[] {
+  const claims = existing.filter((claim) => isClaim(claim) && successors.some((one) => uses(one, claim)));
+  // A service that becomes another kind of workload keeps its labels, so the pods of both could not be told apart.
+  const names = successors.map(serviceOf);
+  return gone.filter(isWorkload).filter((one: LiveWorkload) => {
+    const { template = {} } = one.spec ?? {};
+    const holdsPorts = template.spec?.hostNetwork || hostPortsOf(template).length > 0;
+    return holdsPorts || names.includes(serviceOf(one)) || claims.some((claim) => uses(one, claim));
+  });
+}

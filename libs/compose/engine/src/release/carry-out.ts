@@ -1,0 +1,300 @@
+// Carries a release from its start to its end. The release controller runs this, and so does the command where there is none.
+import { type Job } from '#api';
+import { type ReleaseSpec, type RolloutProgress } from '#compose/releases';
+import { errorMessage, formatKey, formatTime, isConditionTrue } from '#machinery';
+import { type Snapshot, takeSnapshot } from '../control/snapshot';
+import { stopWorkload } from '../control/workload-control';
+import { afterServiceFailure, ServiceFailure } from '../state/observer';
+import { type LiveObject, serviceOf } from '../state/project-objects';
+import {
+  findCurrent,
+  listRecords,
+  markReturn,
+  readRecord,
+  type RecordContent,
+  type ReleaseRecord,
+} from '../state/records';
+import { hasStamp } from '../state/revisions';
+import { type ApiSession } from '../state/session';
+import { type Content } from './content';
+import { openVariableRollout } from './edit-variable';
+import { openFilesRollout } from './files-rollout';
+import { type Journal, type StatusChange } from './journal';
+import { addRecord, judge, nextNumber, OverwrittenError } from './record-release';
+import { RestoreRollout } from './restore-rollout';
+import { type Rollout, runRollout } from './rollout';
+import { withFailure } from './steps';
+import { pruneVolumeSnapshots, selectReplicatedClaims, takeVolumeSnapshots } from './volume-snapshots';
+
+/** A short `--wait-timeout` is meant for the new version, and must not cut off the way back. */
+const LEAST_RETURN_MS = 600_000;
+const MAX_FAILURE_LENGTH = 16_000;
+
+export interface ReleaseJob {
+  /** Unique. */
+  readonly id: string;
+  readonly spec: Pick<ReleaseSpec, 'command' | 'git' | 'replaces' | 'cancel'>;
+  readonly author: string;
+  /** An error if the content could not be read. The release then fails with it. */
+  readonly content: Content | Error;
+  readonly journal: Journal;
+  /** Whether an error only holds the release up. `carryOut` then rejects with it, and a later call goes on. */
+  readonly isTemporary: (error: unknown) => boolean;
+}
+
+/** Resolves when the journal has the final phase, also if the release has failed. */
+export function carryOut(session: ApiSession, job: ReleaseJob): Promise<void> {
+  return new ReleaseRun(session, job).run();
+}
+
+class ReleaseRun {
+  private readonly journal: Journal;
+  private readonly content: Content | undefined;
+
+  constructor(
+    private readonly session: ApiSession,
+    private readonly job: ReleaseJob,
+  ) {
+    this.journal = job.journal;
+    this.content = job.content instanceof Error ? undefined : job.content;
+  }
+
+  async run(): Promise<void> {
+    const { journal, job } = this;
+    if (journal.status.phase !== 'Returning') {
+      try {
+        if (job.spec.cancel === undefined) return await this.deploy();
+        await this.noteFailure('The release was cancelled.', []);
+      } catch (error) {
+        if (job.isTemporary(error)) throw error;
+        if (error instanceof OverwrittenError)
+          return this.end({ phase: 'Failed', number: null, failure: error.message });
+        await this.noteFailure(describeError(error), error instanceof ServiceFailure ? error.services : []);
+      }
+    }
+    const outcome = await this.recover().catch((error: unknown) => {
+      if (job.isTemporary(error)) throw error;
+      return `The services stay as they are, because the way back is closed: ${describeError(error)}`;
+    });
+    const message = [outcome, ...this.describeSnapshots()].join('\n');
+    await this.end({ phase: job.spec.cancel === undefined ? 'Failed' : 'Cancelled', message });
+  }
+
+  private async deploy(): Promise<void> {
+    const { journal, session, job } = this;
+    const { objects } = session;
+    const now = await takeSnapshot(objects);
+    if (journal.status.startDigest === undefined) await this.begin(now);
+    const { content } = job;
+    if (content instanceof Error) throw content;
+    const { rollout: progress, number } = journal.status;
+    const claims = content.flags.snapshot === false ? [] : selectReplicatedClaims(now.owned);
+    const takeSnapshots = async (): Promise<void> => {
+      const snapshots = await takeVolumeSnapshots(objects, claims, `${number}-${job.id.slice(0, 5)}`);
+      for (const { claim, snapshot } of snapshots) session.reporter.say(`Volume ${claim} has the snapshot ${snapshot}`);
+      await journal.save({ snapshots });
+    };
+    await runRollout(session, await this.openRollout(content, now, progress), {
+      progress,
+      waitMs: content.flags.waitTimeout * 1000,
+      save: (rollout) => journal.save({ rollout }),
+      takeSnapshots: claims.length > 0 ? takeSnapshots : undefined,
+    });
+    if (journal.status.snapshots !== undefined)
+      await this.warnOnFailure('cannot remove old snapshots', () => pruneVolumeSnapshots(objects));
+    await this.end(await this.recordSuccess(content));
+  }
+
+  private async begin(now: Snapshot): Promise<void> {
+    const { objects, reporter } = this.session;
+    const records = await listRecords(objects);
+    // An older version may have deployed the project, and its first update needs a way back too. What a replaced release leaves is none.
+    if (records.length === 0 && this.job.spec.replaces !== true) {
+      const facts = {
+        status: judge(objects, now),
+        author: '',
+        command: '',
+        dependencies: await this.findDependencies([]),
+      };
+      const before = await this.warnOnFailure('cannot record what runs now', () => addRecord(objects, [], now, facts));
+      if (before !== undefined) reporter.say(`Release ${before.number} is what ran before`);
+      records.push(...(before ? [before] : []));
+    }
+    await this.journal.save({ phase: 'Running', number: nextNumber(records), startDigest: now.digest, message: null });
+  }
+
+  private async openRollout(content: Content, now: Snapshot, progress: RolloutProgress | undefined): Promise<Rollout> {
+    const { session } = this;
+    const start = { stamp: this.job.id, replaced: progress?.replaced };
+    if (content.type === 'files') return openFilesRollout(session, content, now.owned, start);
+    if (content.type === 'restore')
+      return new RestoreRollout(session, content, now, { ...start, jobs: content.flags.jobs });
+    return openVariableRollout(
+      session,
+      content,
+      now,
+      await this.findDependencies(await listRecords(session.objects)),
+      start,
+    );
+  }
+
+  private async recordSuccess(content: Content): Promise<StatusChange> {
+    const { objects } = this.session;
+    const [after, records] = await Promise.all([takeSnapshot(objects), listRecords(objects)]);
+    const status = judge(objects, after);
+    const last = records.at(-1);
+    const isForced = content.type === 'files' && content.flags.forceRecreate === true;
+    const isNewSuccess = status === 'deployed' && (isForced || last?.status !== 'deployed');
+    if (after.digest === last?.digest && last.id !== this.job.id && !isNewSuccess)
+      return { phase: 'Unchanged', number: null };
+    const record = await this.record(records, after, status);
+    return { phase: 'Deployed', number: record?.number ?? null };
+  }
+
+  /** A release that cannot be recorded is only a warning, because its services run. */
+  private async record(records: readonly ReleaseRecord[], snapshot: Snapshot, status: ReleaseRecord['status']) {
+    const { id, author, spec } = this.job;
+    const { objects, reporter } = this.session;
+    const git = spec.git && { commit: spec.git.commit, subject: spec.git.subject, isDirty: spec.git.isDirty };
+    const record = await this.warnOnFailure('cannot record the release, so no rollback can return to it', async () => {
+      const dependencies = await this.findDependencies(records);
+      return addRecord(objects, records, snapshot, { id, status, author, command: spec.command, ...git, dependencies });
+    });
+    if (record !== undefined) reporter.say(`Release ${record.number} ${status}`);
+    return record;
+  }
+
+  /** Without files, those of the last release that worked still hold. */
+  private async findDependencies(records: readonly ReleaseRecord[]): Promise<RecordContent['dependencies']> {
+    if (this.content !== undefined && this.content.type !== 'variable') return this.content.dependencies;
+    const last = records.findLast(({ status, id }) => status === 'deployed' && id !== this.job.id);
+    return last === undefined ? {} : (await readRecord(this.session.objects, last)).dependencies;
+  }
+
+  private noteFailure(failure: string, failedServices: readonly string[]): Promise<void> {
+    const { rollout } = this.journal.status;
+    return this.journal.save({
+      phase: 'Returning',
+      failure: failure.slice(0, MAX_FAILURE_LENGTH),
+      failedServices,
+      rollout: rollout && withFailure(rollout, failedServices),
+      message: null,
+    });
+  }
+
+  /** Records the failure, and returns to the last release that worked. Resolves with what serves now. */
+  private async recover(): Promise<string> {
+    const { journal, job, session } = this;
+    const { objects } = session;
+    let now = await takeSnapshot(objects);
+    const records = await listRecords(objects);
+    if (job.spec.cancel !== undefined && (await this.stopOwnJobs(now.owned))) now = await takeSnapshot(objects);
+    let own = records.find(({ id }) => id === job.id);
+    if (journal.status.returning === undefined) {
+      const { startDigest = now.digest } = journal.status;
+      // A release that this one has replaced may have left the project halfway.
+      const isUnchanged = now.digest === (job.spec.replaces === true ? records.at(-1)?.digest : startDigest);
+      if (isUnchanged && own === undefined) {
+        await journal.save({ number: null });
+        const current = findCurrent(records);
+        return `No service has got another version${current ? `, so release ${current.number} is still the current one` : ''}. ${seeLogs}`;
+      }
+      own = await this.record(records, now, 'failed');
+      await journal.save({ number: own?.number ?? null });
+    }
+    const target = records.findLast(({ status }) => status === 'deployed');
+    if (target === undefined) return afterServiceFailure;
+    const rollback = `nestor compose rollback ${target.number} --no-jobs`;
+    if (!this.returnsByItself())
+      return `${afterServiceFailure}\nReturn to the last release that worked with: ${rollback}`;
+    try {
+      await this.returnTo(target, now);
+    } catch (error) {
+      if (job.isTemporary(error)) throw error;
+      const { returning } = journal.status;
+      await journal.save({
+        returning: returning && withFailure(returning, error instanceof ServiceFailure ? error.services : []),
+      });
+      const cause = describeError(error).slice(0, MAX_FAILURE_LENGTH);
+      return `The return to release ${target.number} has failed too:\n${cause}\n\n${afterServiceFailure}\nWhen the cause is gone, run: ${rollback}`;
+    }
+    if (own !== undefined) await markReturn(objects, own, target);
+    await journal.save({ returnedTo: target.number });
+    return `Release ${target.number} serves now.${this.describeRunningJobs(now.owned)}`;
+  }
+
+  private returnsByItself(): boolean {
+    const { content } = this;
+    const { cancel } = this.job.spec;
+    if (cancel !== undefined) return cancel === 'return';
+    const kept = content?.type === 'files' ? content.keptOnFailure : [];
+    return (
+      content?.flags.rollback !== false && !this.journal.status.failedServices?.some((name) => kept.includes(name))
+    );
+  }
+
+  /** No Job runs on the way back, because each has had its turn, and an old migration may harm newer data. */
+  private async returnTo(target: ReleaseRecord, now: Snapshot): Promise<void> {
+    const { session, journal } = this;
+    const progress = journal.status.returning;
+    const options = { jobs: false, stamp: `${this.job.id}-return`, replaced: progress?.replaced };
+    const rollout = new RestoreRollout(session, await readRecord(session.objects, target), now, options);
+    await rollout.checkContent(`release ${target.number}`);
+    if (progress === undefined) session.reporter.say(`Returning to release ${target.number}`);
+    const waitMs = Math.max(LEAST_RETURN_MS, (this.content?.flags.waitTimeout ?? 0) * 1000);
+    await runRollout(session, rollout, { progress, waitMs, save: (returning) => journal.save({ returning }) });
+  }
+
+  private selectRunningJobs(owned: readonly LiveObject[]): LiveObject[] {
+    const hasEnded = (job: Job): boolean =>
+      job.spec?.suspend === true || ['Complete', 'Failed'].some((type) => isConditionTrue(job.status, type));
+    return owned.filter((one) => one.kind === 'Job' && hasStamp(one, this.job.id) && !hasEnded(one as Job));
+  }
+
+  /** Resolves with whether there were any. */
+  private async stopOwnJobs(owned: readonly LiveObject[]): Promise<boolean> {
+    const running = this.selectRunningJobs(owned);
+    for (const job of running) {
+      await stopWorkload(this.session.objects, job, {});
+      this.session.reporter.say(`Service ${serviceOf(job)} stopped`);
+    }
+    return running.length > 0;
+  }
+
+  /** A timeout does not end a migration, which may only be slow. */
+  private describeRunningJobs(owned: readonly LiveObject[]): string {
+    const names = this.selectRunningJobs(owned).map(serviceOf).join(' ');
+    return names && ` Its Jobs were not ended; to end them, run: nestor compose stop ${names}`;
+  }
+
+  private describeSnapshots(): string[] {
+    const { snapshots = [], rollout } = this.journal.status;
+    const hasStartedService = rollout?.steps.some(({ action, state }) => action === 'start' && state !== 'Waiting');
+    if (snapshots.length === 0 || !hasStartedService) return [];
+    const { namespace } = this.session.objects;
+    return [
+      'The volumes keep what the Jobs have written. To bring back their data from before this release, and lose all later writes:',
+      ...snapshots.map(({ claim, snapshot }) => `  nestor volume rollback ${formatKey(namespace, claim)} ${snapshot}`),
+    ];
+  }
+
+  private async warnOnFailure<T>(problem: string, work: () => Promise<T>): Promise<T | undefined> {
+    try {
+      return await work();
+    } catch (error) {
+      if (this.job.isTemporary(error)) throw error;
+      this.session.reporter.warn(undefined, `${problem}: ${errorMessage(error)}`);
+      return undefined;
+    }
+  }
+
+  private end(change: StatusChange): Promise<void> {
+    return this.journal.save({ message: null, ...change, finishedAt: formatTime(this.session.objects.clock.now()) });
+  }
+}
+
+const seeLogs = 'See nestor compose ps --all, and nestor compose logs SERVICE.';
+
+function describeError(error: unknown): string {
+  return error instanceof ServiceFailure ? error.report : errorMessage(error);
+}

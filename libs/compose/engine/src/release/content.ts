@@ -1,0 +1,75 @@
+// What a release deploys. It has the values of variables, so a Release keeps it in a Secret, and has only its digest.
+import { createHash, randomUUID } from 'node:crypto';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { UserError } from '#machinery';
+import { type RecordContent } from '../state/records';
+import { type FilesContent } from '../up/files-content';
+
+export const contentKey = 'v1.json.gz';
+/** In base64, this still fits a message on the bus. */
+export const MAX_PACKED_BYTES = 700 << 10;
+const MAX_UNPACKED_BYTES = 16 << 20;
+/** One process carries out the releases of all teams, and parts of a rollout take quadratic time. */
+const MAX_OBJECTS = 1000;
+
+/** The flags that all releases have. */
+export interface ReleaseFlags {
+  /** Seconds. */
+  readonly waitTimeout: number;
+  /** False: a failed release stays as it is. */
+  readonly rollback?: boolean;
+  /** False: no volume gets a snapshot before a Job. */
+  readonly snapshot?: boolean;
+  /** Ends the releases that run or wait, instead of waiting for them. */
+  readonly replace?: boolean;
+}
+
+/** The objects of an earlier release. */
+export interface RestoreContent extends RecordContent {
+  readonly type: 'restore';
+  readonly flags: ReleaseFlags & { readonly jobs: boolean };
+}
+
+/** One variable of whatever runs when the release starts. */
+export interface VariableContent {
+  readonly type: 'variable';
+  readonly service: string;
+  readonly name: string;
+  /** Null removes the variable. */
+  readonly value: string | null;
+  /** For a service that has no Secret yet. */
+  readonly salt: string;
+  readonly flags: ReleaseFlags;
+}
+
+export type Content = FilesContent | RestoreContent | VariableContent;
+
+/** Undefined if it is too large for a Release. */
+export function packContent(content: Content): Buffer | undefined {
+  // Viewers see the digest, and must not be able to test guessed passwords against it.
+  const json = Buffer.from(JSON.stringify({ ...content, nonce: randomUUID() }));
+  const packed = gzipSync(json);
+  const fits =
+    json.length <= MAX_UNPACKED_BYTES && packed.length <= MAX_PACKED_BYTES && countObjects(content) <= MAX_OBJECTS;
+  return fits ? packed : undefined;
+}
+
+export function digestContent(packed: Buffer): string {
+  return createHash('sha256').update(packed).digest('hex');
+}
+
+/** Others may edit the Secret, and must not get the author's rights for that. @throws UserError, or the error of a parser */
+export function unpackContent(packed: Buffer, digest: string): Content {
+  if (digestContent(packed) !== digest)
+    throw new UserError('the Secret of this release was changed after its creation');
+  const content = JSON.parse(gunzipSync(packed, { maxOutputLength: MAX_UNPACKED_BYTES }).toString()) as Content;
+  if (!['files', 'restore', 'variable'].includes(content.type) || typeof content.flags.waitTimeout !== 'number')
+    throw new UserError('the servers do not understand this release; upgrade them, or use a command of their version');
+  if (countObjects(content) > MAX_OBJECTS) throw new UserError(`a release can have at most ${MAX_OBJECTS} objects`);
+  return content;
+}
+
+function countObjects(content: Content): number {
+  if (content.type === 'variable') return 1;
+  return content.type === 'files' ? content.objects.length + content.services.length : content.manifests.length;
+}

@@ -1,0 +1,87 @@
+// What the release controller calls.
+import { resources } from '#api';
+import { type ObjectClient } from '#client';
+import { type Release, type ReleaseStatus } from '#compose/releases';
+import {
+  ApiError,
+  asError,
+  type Clock,
+  errorMessage,
+  ignoring,
+  objectKey,
+  pollUntil,
+  type Stored,
+  terminalText,
+  UserError,
+} from '#machinery';
+import { ProjectObjects } from '../state/project-objects';
+import { type ApiSession } from '../state/session';
+import { carryOut } from './carry-out';
+import { type Content, contentKey, unpackContent } from './content';
+import { Journal, type StatusChange } from './journal';
+
+/** The command creates the Secret right after the Release, which owns it. */
+const CONTENT_WAIT = { timeoutMs: 120_000, intervalMs: 100 };
+/** How long a release tries again after errors of the API, beyond the time for its services. */
+const RETRY_LIMIT_MS = 15 * 60_000;
+
+export interface ControllerAccess {
+  /** With the rights of the release's author. */
+  readonly client: ObjectClient;
+  readonly clock: Clock;
+  /** Aborts when the release must not go on in this call. The client and `writeStatus` then reject. */
+  readonly signal: AbortSignal;
+  readonly writeStatus: (change: StatusChange) => Promise<void>;
+}
+
+/** Goes on from the release's status, until it has ended. After a rejection, call it again with the newest status. */
+export async function continueRelease(release: Stored<Release>, access: ControllerAccess): Promise<void> {
+  const { client, clock, signal } = access;
+  const { metadata, spec } = release;
+  const journal = new Journal(release.status as ReleaseStatus | undefined, access.writeStatus);
+  let waitMs = 0;
+  const isTemporary = (error: unknown): boolean => {
+    if (signal.aborted) return true;
+    const { rollout, returning = rollout } = journal.status;
+    const isOverdue = clock.now() - Date.parse(returning?.startedAt ?? '') > waitMs + RETRY_LIMIT_MS;
+    return !isOverdue && error instanceof ApiError && (error.code >= 500 || error.code === 429 || error.code === 409);
+  };
+  const content = await readContent(release, access).catch((error: unknown) => {
+    if (isTemporary(error)) throw error;
+    return asError(error);
+  });
+  if (!(content instanceof Error)) waitMs = content.flags.waitTimeout * 1000;
+  const files = !(content instanceof Error) && content.type === 'files' ? content.files : undefined;
+  const session: ApiSession = {
+    cluster: { client },
+    objects: new ProjectObjects(client, clock, spec.project, metadata.namespace ?? '', files),
+    reporter: {
+      say: (text) => journal.log(text),
+      warn: (_, text) => journal.log(text, true),
+      startProgress: () => ({ show: () => undefined, end: () => undefined }),
+      escape: terminalText,
+    },
+  };
+  try {
+    await carryOut(session, {
+      id: metadata.uid,
+      spec,
+      author: spec.author?.username ?? '',
+      content,
+      journal,
+      isTemporary,
+    });
+  } catch (error) {
+    if (!signal.aborted) await access.writeStatus({ message: `Trying again after an error: ${errorMessage(error)}` });
+    throw error;
+  }
+}
+
+async function readContent(release: Stored<Release>, { client, clock }: ControllerAccess): Promise<Content> {
+  const read = () => ignoring(client.get(resources.secrets, objectKey(release)), 'NotFound');
+  const secret = release.spec.cancel === undefined ? await pollUntil(clock, CONTENT_WAIT, read) : await read();
+  // A copy of an unfinished release, such as one from a backup, has another UID.
+  if (secret?.metadata?.ownerReferences?.[0]?.uid !== release.metadata.uid)
+    throw new UserError('the Secret with the content of this release is missing; run the command again');
+  return unpackContent(Buffer.from(secret.data?.[contentKey] ?? '', 'base64'), release.spec.contentDigest);
+}

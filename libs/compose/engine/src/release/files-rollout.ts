@@ -1,0 +1,145 @@
+// The rollout of `up`.
+import { resources, type Service } from '#api';
+import { type Manifest } from '#compose';
+import { pollUntil, UserError } from '#machinery';
+import { selectBlocking } from '../control/handover';
+import { uses } from '../control/removal';
+import { type Goal } from '../control/start-order';
+import { type Startable } from '../control/start-services';
+import { type Observer } from '../state/observer';
+import { isClaim, isWorkload, type LiveObject, type ProjectObjects, serviceOf } from '../state/project-objects';
+import { reportRetainedData } from '../state/retained-data';
+import { type ApiSession } from '../state/session';
+import { Convergence } from '../up/convergence';
+import { VolumeCopier } from '../up/copy-volumes';
+import { type FilesContent } from '../up/files-content';
+import { findGone } from '../up/gone-objects';
+import { saltOf } from '../up/private-values';
+import { type UpRequest, withGuests } from '../up/up-flags';
+import { requireOwnWrites } from './record-release';
+import { type Rollout } from './rollout';
+
+const ADDRESS_WAIT = { timeoutMs: 5000, intervalMs: 200 };
+
+export interface RolloutStart {
+  /** Marks the workloads that the rollout has started, so that it starts none twice. Absent if it cannot be continued. */
+  readonly stamp?: string;
+  /** The decision from when the rollout began. Absent: it begins now. */
+  readonly replaced?: readonly string[];
+}
+
+export async function openFilesRollout(
+  session: ApiSession,
+  content: FilesContent,
+  existing: readonly LiveObject[],
+  { stamp, replaced }: RolloutStart = {},
+): Promise<Rollout> {
+  const { objects, cluster } = session;
+  const { flags } = content;
+  const pins = new Map(content.pins);
+  const convergence = new Convergence(objects, {
+    services: content.services,
+    others: content.objects,
+    existing,
+    imageIds: content.localImageIds && new Map(content.localImageIds),
+    pins,
+    uploads: content.uploads && new Map(content.uploads),
+    flags,
+    stamp,
+    recreated: replaced,
+  });
+  const workloads = content.services.map(({ workload }) => workload);
+  const gone = await withoutRevisionData(objects, workloads, existing, findGone(objects, content, existing));
+  const changed = content.services.filter((one) => convergence.replaces(one)).map(({ workload }) => workload);
+  const removeFirst = content.removesFirst ? gone.filter(isWorkload) : selectBlocking(gone, changed, existing);
+  // These go at once, so that failed updates do not collect them.
+  const oldSecrets = gone.filter(
+    (one) => saltOf(one) && !gone.some((user) => isWorkload(user) && !removeFirst.includes(user) && uses(user, one)),
+  );
+  const services = content.services
+    .filter((service) => !(flags.leavesDeployed && service.name !== flags.oneOff && convergence.hasEndedJob(service)))
+    .map((service): Startable => ({
+      ...service,
+      start: service.name === flags.oneOff ? undefined : () => convergence.apply(service),
+    }));
+  const newClaims: string[] = [];
+  return {
+    existing,
+    replaced: [...convergence.recreated],
+    removeFirst,
+    removeLast: gone.filter((one) => !removeFirst.includes(one) && !oldSecrets.includes(one)),
+    objects: content.objects,
+    services,
+    goal: goalOf(flags),
+    async makeRoom() {
+      const claims = existing.filter(({ metadata }) => content.renewedClaims.includes(metadata?.uid ?? ''));
+      await objects.remove(existing.filter((one) => claims.some((claim) => uses(one, claim))));
+      await objects.remove(claims);
+      await objects.delete(oldSecrets);
+    },
+    async write(manifest) {
+      if (flags.leavesDeployed && (await objects.find(manifest.kind, manifest.metadata.name))) return;
+      if ((await objects.apply(manifest)) === 'created' && isClaim(manifest)) newClaims.push(manifest.metadata.name);
+    },
+    async fillVolumes(observer) {
+      await reportRetainedData(session, newClaims);
+      await new VolumeCopier(objects, observer, session.reporter.warn, pins).copyAll(withGuests(content.services));
+    },
+    async verify(observer) {
+      if (goalOf(flags) === 'started') return;
+      if (cluster.local === undefined) await requireOwnWrites(objects, workloads, pins);
+      await checkLoadBalancers(session, content.objects, observer);
+    },
+  };
+}
+
+function goalOf({ abortOnContainerExit, wait, detach, oneOff }: UpRequest): Goal {
+  if (abortOnContainerExit === true || oneOff !== undefined) return 'started';
+  return wait === true || detach !== true ? 'healthy' : 'running';
+}
+
+/** Leaves out the variables and copied files that a pod still has, or that `rollout undo` would need. */
+async function withoutRevisionData(
+  objects: ProjectObjects,
+  staying: readonly Manifest[],
+  existing: readonly LiveObject[],
+  gone: LiveObject[],
+): Promise<LiveObject[]> {
+  const services = staying.map(serviceOf);
+  const data = gone.filter((one) => ['Secret', 'ConfigMap'].includes(one.kind) && services.includes(serviceOf(one)));
+  if (data.length === 0) return gone;
+  const [pods, replicaSets, revisions] = await Promise.all([
+    objects.list(resources.pods),
+    objects.list(resources.replicaSets),
+    objects.list(resources.controllerRevisions),
+  ]);
+  const users = [
+    ...pods,
+    ...replicaSets,
+    ...revisions.map((one) => one.data),
+    ...existing.filter(isWorkload),
+  ] as LiveObject[];
+  return gone.filter((one) => !data.includes(one) || !users.some((user) => uses(user, one)));
+}
+
+/** An event may be about the ports that the Service had before, so the address gets a moment to appear. */
+async function checkLoadBalancers(
+  { objects, reporter }: ApiSession,
+  wanted: readonly Manifest[],
+  observer: Observer,
+): Promise<void> {
+  for (const planned of (wanted as Service[]).filter(({ spec }) => spec?.type === 'LoadBalancer')) {
+    const key = { namespace: objects.namespace, name: planned.metadata?.name ?? '' };
+    const read = () => objects.client.get(resources.services, key);
+    if (await pollUntil(objects.clock, ADDRESS_WAIT, async () => (await read()).status?.loadBalancer?.ingress?.[0]))
+      continue;
+    const [{ metadata }, { warnings }] = await Promise.all([read(), observer.observe()]);
+    const event = warnings.findLast(
+      (one) => one.involvedObject.uid === metadata?.uid && one.reason === 'SyncLoadBalancerFailed',
+    );
+    const problem = `the ports of ${serviceOf(planned)} are not published`;
+    observer.endWaiting();
+    if (event) throw new UserError(`${problem}: ${reporter.escape(event.message ?? '')}; choose other ports`);
+    reporter.warn(undefined, `${problem} yet, because service/${key.name} has no address`);
+  }
+}

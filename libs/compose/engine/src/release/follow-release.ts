@@ -1,0 +1,83 @@
+import { describeRelease, isFinished, releases, type ReleaseStatus } from '#compose/releases';
+import { ApiError, delay, errorMessage, formatDuration, hasReason, objectKey, UserError } from '#machinery';
+import { type LiveRelease } from '../state/release-objects';
+import { type ApiSession } from '../state/session';
+
+const POLL_MS = 100;
+/** How long the cluster may be out of reach, or have no controller for the release, before the command gives up. */
+const PATIENCE_MS = 10 * 60_000;
+/** A new leader takes over within this time. */
+const TAKEOVER_MS = 30_000;
+const followAgain = 'nestor compose releases shows how it ends';
+
+/**
+ * Reports a release's progress until it has ended. It outlasts lost connections.
+ * @param skippedLines how much of its log is not reported
+ */
+export async function followRelease(
+  { objects, reporter }: ApiSession,
+  first: LiveRelease,
+  skippedLines = 0,
+): Promise<ReleaseStatus> {
+  const { clock } = objects;
+  const line = reporter.startProgress();
+  const startedAt = clock.monotonic();
+  let reported = skippedLines;
+  let notice: string | undefined;
+  const sayOnce = (text: string | undefined): void => {
+    if (text === undefined || text === notice) return;
+    notice = text;
+    line.end();
+    reporter.say(reporter.escape(text));
+  };
+  try {
+    for (;;) {
+      const release = await readPatiently({ objects }, first, sayOnce);
+      const status = (release.status ?? {}) as ReleaseStatus;
+      for (const { text, isWarning } of status.log?.slice(reported) ?? []) {
+        line.end();
+        if (isWarning) reporter.warn(undefined, text);
+        else reporter.say(reporter.escape(text));
+      }
+      reported = Math.max(reported, status.log?.length ?? 0);
+      if (isFinished(release)) return status;
+      sayOnce(status.message);
+      const waitedMs = clock.monotonic() - startedAt;
+      if (status.phase === undefined && waitedMs > TAKEOVER_MS)
+        sayOnce('No release controller has taken the release yet; see nestor status');
+      if (status.phase === undefined && waitedMs > PATIENCE_MS)
+        throw new UserError(
+          `${describeRelease(release)} waits for a release controller; nestor compose cancel withdraws it`,
+        );
+      const running = (status.returning ?? status.rollout)?.steps.filter(({ state }) => state === 'Running') ?? [];
+      const services = running.flatMap(({ service }) => service ?? []);
+      if (services.length > 0) line.show(() => `Waiting for ${services.join(', ')}`);
+      await delay(clock, waitedMs < TAKEOVER_MS ? POLL_MS : 10 * POLL_MS);
+    }
+  } finally {
+    line.end();
+  }
+}
+
+async function readPatiently(
+  { objects }: Pick<ApiSession, 'objects'>,
+  first: LiveRelease,
+  say: (text: string) => void,
+): Promise<LiveRelease> {
+  const { client, clock } = objects;
+  const startedAt = clock.monotonic();
+  for (;;) {
+    try {
+      return await client.get(releases, objectKey(first));
+    } catch (error) {
+      if (hasReason(error, 'NotFound')) throw new UserError('the release was deleted; see nestor compose ps --all');
+      if (!(error instanceof ApiError) || (error.code < 500 && error.code !== 429)) throw error;
+      if (clock.monotonic() - startedAt > PATIENCE_MS) {
+        const problem = `the cluster has not responded for ${formatDuration(PATIENCE_MS)} (${errorMessage(error)})`;
+        throw new UserError(`${problem}. The release goes on without this command; ${followAgain}`);
+      }
+      say('The connection is lost, and the release goes on without it. Connecting again');
+      await delay(clock, 1000);
+    }
+  }
+}

@@ -1,0 +1,66 @@
+import { isFinished, shortAuthorName } from '#compose/releases';
+import { type ProjectObjects } from '../state/project-objects';
+import { findCurrent, listRecords, type ReleaseRecord } from '../state/records';
+import { listReleaseObjects, type LiveRelease } from '../state/release-objects';
+
+export interface ListedRelease extends Omit<ReleaseRecord, 'number' | 'status' | 'id'> {
+  /** Absent for a release that waits, or that has ended without a record. */
+  readonly number?: number;
+  /** The name of its Release. Absent if the cluster has none for it. */
+  readonly name?: string;
+  /** `deployed`, `failed`, or another phase of a Release in lower case. */
+  readonly status: string;
+  /** Whether this is the release that serves. */
+  readonly isCurrent: boolean;
+}
+
+/** The recorded releases, oldest first, and then those that have begun since and have no record. */
+export async function listReleases(objects: ProjectObjects): Promise<ListedRelease[]> {
+  const [records, releases = []] = await Promise.all([listRecords(objects), listReleaseObjects(objects)]);
+  const isRecorded = ({ metadata }: LiveRelease): boolean => records.some(({ id }) => id === metadata?.uid);
+  const lastRecorded = releases.findLastIndex(isRecorded);
+  const since = releases.filter((one, index) => !isRecorded(one) && (index > lastRecorded || !isFinished(one)));
+  // A release that has stopped halfway without a record leaves a mixture of two.
+  const lastEnded = since.findLast((one) => isFinished(one) && one.status?.rollout !== undefined)?.status;
+  const isMixed = lastEnded?.number !== undefined || ['Replaced', 'Interrupted'].includes(lastEnded?.phase ?? '');
+  const current = isMixed ? undefined : findCurrent(records);
+  const recorded = records.map((record): ListedRelease => {
+    const { id, ...facts } = record;
+    const release = releases.find(({ metadata }) => metadata?.uid === id);
+    // Members can edit a record, but not the author of a Release.
+    const author = release?.spec.author?.username ?? facts.author;
+    return { ...facts, author, name: release?.metadata?.name, isCurrent: record === current };
+  });
+  const others = since
+    .filter(({ status }) => status?.phase !== 'Unchanged')
+    .map(({ metadata, spec, status }): ListedRelease => ({
+      number: status?.number,
+      name: metadata?.name,
+      time: metadata?.creationTimestamp ?? '',
+      author: spec.author?.username ?? '',
+      status: (status?.phase ?? 'Waiting').toLowerCase(),
+      command: spec.command,
+      images: spec.images ?? '',
+      digest: '',
+      ...spec.git,
+      isCurrent: false,
+    }));
+  return [...recorded, ...others];
+}
+
+/** The rows of `nestor compose releases`, with their heading. The columns of version 0.3.0 come first, for scripts. */
+export function tabulateReleases(releases: readonly ListedRelease[]): string[][] {
+  const rows = releases.map(({ number, name, time, author, status, command, images, isCurrent, ...git }) => {
+    const commit = git.commit && `${git.commit.slice(0, 7)}${git.isDirty ? '+changes' : ''} ${git.subject}`;
+    const cells = [
+      String(number ?? name),
+      time,
+      shortAuthorName(author),
+      status,
+      command,
+      images.replaceAll('\n', '; '),
+    ];
+    return [...cells, isCurrent ? 'yes' : '', commit].map((cell) => cell || '-');
+  });
+  return [['RELEASE', 'TIME', 'AUTHOR', 'STATUS', 'COMMAND', 'IMAGES', 'CURRENT', 'COMMIT'], ...rows];
+}

@@ -1,0 +1,105 @@
+import { listPins } from '#images/pins';
+import { UserError } from '#machinery';
+import { type PlanFlags, runPlan } from '#plans';
+import { servicesIn } from '../control/removal';
+import { takeSnapshot } from '../control/snapshot';
+import { isWorkload, serviceOf } from '../state/project-objects';
+import { listRecords, readRecord, type ReleaseRecord } from '../state/records';
+import { findReleaseObjects, listReleaseObjects } from '../state/release-objects';
+import { type LiveWorkload } from '../state/service-state';
+import { planDialog, type Session } from '../state/session';
+import { formatChanges } from '../up/describe-changes';
+import { type ReleaseFlags } from './content';
+import { formatServiceImages } from './record-release';
+import { RestoreRollout } from './restore-rollout';
+import { ReleaseFailure, submitRelease } from './submit-release';
+
+export interface RollbackOptions extends PlanFlags, ReleaseFlags {
+  /** Default: the last deployed release before what runs now, or the target of a rollback that has just failed. */
+  readonly release?: number;
+  /** False: Jobs stay as they are. */
+  readonly jobs?: boolean;
+}
+
+/** Reports its plan, and returns the whole project to a release, as a new release. Needs no file, writes no claim, and can be repeated. */
+export function rollback(session: Session, options: RollbackOptions): Promise<void> {
+  const { objects, reporter } = session;
+  return runPlan(planDialog(session), options, {
+    collect: () => collectRollback(session, options),
+    plan: ({ record, changes, liveDigest }) => ({
+      kind: 'compose-rollback',
+      lines: [
+        `Rollback of ${objects.project} to release ${record.number} of ${record.time}:`,
+        ...formatChanges(changes).map((line) => `  ${line}`),
+        'Volumes keep their data, so migrations of a database are not undone.',
+      ].map((line) => reporter.escape(line)),
+      reliesOn: { from: liveDigest, to: record.digest },
+    }),
+    apply: (_, facts) => submitRollback(session, options, facts),
+  });
+}
+
+async function collectRollback(session: Session, options: RollbackOptions) {
+  const { objects, reporter } = session;
+  const [records, now, releases] = await Promise.all([
+    listRecords(objects),
+    takeSnapshot(objects),
+    // A cluster of `nestor up` has no records, and no release controller.
+    session.cluster.local?.isServer === false
+      ? undefined
+      : (options.dryRun ? listReleaseObjects : findReleaseObjects)(objects),
+  ]);
+  const wanted = options.release ?? chooseTarget(records, now.digest);
+  const record = records.find(({ number }) => number === wanted);
+  if (record === undefined)
+    throw new UserError(
+      `${objects.project} has no release ${wanted ?? 'to return to'} in the namespace ${objects.namespace}; see nestor compose releases`,
+    );
+  const content = await readRecord(objects, record);
+  const rollout = new RestoreRollout(session, content, now, { jobs: options.jobs !== false });
+  await rollout.checkContent(`release ${record.number}`);
+  await rollout.checkAdmission();
+  if (record.status === 'failed') reporter.warn(undefined, `release ${record.number} failed when it was made`);
+  return { record, content, releases, changes: rollout.describe(), liveDigest: now.digest };
+}
+
+/** After a failed `up`, this is the release that it has returned to, so a script that rolls back after a failure goes back no further. */
+function chooseTarget(records: readonly ReleaseRecord[], liveDigest: string): number | undefined {
+  const last = records.at(-1);
+  const unfinished = last?.status === 'failed' && Number(/^rollback (\d+)$/.exec(last.command)?.[1]);
+  const earlier = last?.digest === liveDigest ? records.slice(0, -1) : records;
+  return unfinished || earlier.findLast(({ status }) => status === 'deployed')?.number;
+}
+
+async function submitRollback(
+  session: Session,
+  options: RollbackOptions,
+  facts: Awaited<ReturnType<typeof collectRollback>>,
+): Promise<void> {
+  const { record, content, releases, changes } = facts;
+  const { waitTimeout, rollback: returns, snapshot, replace, jobs = true } = options;
+  const workloads: LiveWorkload[] = content.manifests.filter((one) => isWorkload(one) && servicesIn(one).length > 0);
+  const command = `rollback ${record.number}`;
+  const { commit, subject = '', isDirty = false } = record;
+  try {
+    await submitRelease(session, {
+      content: { type: 'restore', ...content, flags: { waitTimeout, rollback: returns, snapshot, replace, jobs } },
+      releases,
+      command,
+      git: commit === undefined ? undefined : { commit, subject, isDirty },
+      images: formatServiceImages(workloads),
+      fingerprint: `${record.number}-${record.digest}-${jobs}`,
+      pins: workloads.flatMap(({ spec }) => listPins(spec?.template)),
+    });
+  } catch (error) {
+    if (!(error instanceof ReleaseFailure)) throw error;
+    const hasFailedJob = workloads.some(
+      (one) => one.kind === 'Job' && error.outcome.failedServices?.includes(serviceOf(one) ?? ''),
+    );
+    // A Job that fails with an old password shows that the services would fail with it too.
+    const changesVariables = changes.services.some(({ variables }) => Object.values(variables).flat().length > 0);
+    if (hasFailedJob && !changesVariables)
+      error.message += `\nIf the old Jobs only fail on the newer data, skip them with: nestor compose ${command} --no-jobs`;
+    throw error;
+  }
+}

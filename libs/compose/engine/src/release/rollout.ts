@@ -1,0 +1,155 @@
+// Runs the steps of a rollout. Each step can be repeated, so a new leader goes on from the saved progress.
+import { type Deployment, resources } from '#api';
+import { type Manifest, objectId } from '#compose';
+import { type RolloutProgress } from '#compose/releases';
+import { formatTime } from '#machinery';
+import { findPortChanges, toInterimRoute } from '../control/handover';
+import { inStopOrder } from '../control/removal';
+import { type Goal } from '../control/start-order';
+import { ServiceStarter, type Startable } from '../control/start-services';
+import { recordNodePaths } from '../state/node-paths';
+import { Observer } from '../state/observer';
+import { isWorkload, type LiveObject, serviceOf, shownName } from '../state/project-objects';
+import { type ApiSession } from '../state/session';
+import { type Action, listStarted, listSteps, nextAction, withState } from './steps';
+
+/** A release that goes on under a new leader gets at least this long to see its services again. */
+const LEAST_WAIT_MS = 60_000;
+
+/** The difference between what a release wants and what runs. It is computed anew whenever a rollout begins or goes on. */
+export interface Rollout {
+  readonly existing: readonly LiveObject[];
+  /** See `RolloutProgress.replaced`. */
+  readonly replaced: readonly string[];
+  /** The workloads that are in the way. */
+  readonly removeFirst: readonly LiveObject[];
+  /** What goes when the services are ready. */
+  readonly removeLast: readonly LiveObject[];
+  /** The objects that are no services. */
+  readonly objects: readonly Manifest[];
+  readonly services: readonly Startable[];
+  readonly goal: Goal;
+  /** Deletes more before anything is written. */
+  makeRoom?(): Promise<void>;
+  write(manifest: Manifest): Promise<void>;
+  fillVolumes?(observer: Observer): Promise<void>;
+  /** Rejects if the rollout has failed although its services are ready. */
+  verify(observer: Observer): Promise<void>;
+}
+
+export interface RolloutRun {
+  /** Absent: it begins now. */
+  readonly progress?: RolloutProgress;
+  readonly waitMs: number;
+  readonly save?: (progress: RolloutProgress) => Promise<void>;
+  /** Called before all else, if the rollout runs a Job. */
+  readonly takeSnapshots?: () => Promise<void>;
+}
+
+export async function runRollout(session: ApiSession, rollout: Rollout, run: RolloutRun): Promise<void> {
+  const { clock } = session.objects;
+  const runsJob = rollout.services.some(({ workload, start }) => workload.kind === 'Job' && start !== undefined);
+  const services = rollout.services.map(({ name }) => name);
+  let progress = run.progress ?? {
+    startedAt: formatTime(clock.now()),
+    replaced: rollout.replaced,
+    steps: listSteps(services, runsJob && run.takeSnapshots !== undefined),
+  };
+  const mark = (action: Action, state: 'Running' | 'Done', service?: string): Promise<void> | undefined => {
+    progress = withState(progress, action, state, service);
+    return run.save?.(progress);
+  };
+  const spentMs = run.progress === undefined ? 0 : clock.now() - Date.parse(progress.startedAt);
+  const observer = new Observer(session, run.waitMs, Math.min(spentMs, Math.max(0, run.waitMs - LEAST_WAIT_MS)));
+  const steps = new RolloutSteps(session, rollout, observer);
+  const perform: Record<Action, () => Promise<void> | undefined> = {
+    snapshot: () => run.takeSnapshots?.(),
+    remove: () => steps.removeFirst(),
+    write: () => steps.write(),
+    start: () =>
+      new ServiceStarter(rollout.services, session.objects, observer, {
+        goal: rollout.goal,
+        warn: session.reporter.warn,
+        alreadyStarted: listStarted(progress),
+        onProgress: async (service, state) => mark('start', state, service),
+      }).run(),
+    finish: () => steps.finish(),
+  };
+  let action = nextAction(progress);
+  while (action !== undefined) {
+    if (action !== 'start') await mark(action, 'Running');
+    await perform[action]();
+    await mark(action, 'Done');
+    action = action === 'start' ? 'finish' : nextAction(progress);
+  }
+  observer.endWaiting();
+}
+
+class RolloutSteps {
+  constructor(
+    private readonly session: ApiSession,
+    private readonly rollout: Rollout,
+    private readonly observer: Observer,
+  ) {}
+
+  async removeFirst(): Promise<void> {
+    await recordNodePaths(this.session, this.rollout.existing);
+    await this.rollout.makeRoom?.();
+    await this.remove(this.rollout.removeFirst);
+  }
+
+  async write(): Promise<void> {
+    const interim = await this.findInterimRoutes();
+    for (const manifest of this.rollout.objects.filter((one) => !this.isHeldBack(one)))
+      await this.rollout.write(interim.get(manifest) ?? manifest);
+    await this.rollout.fillVolumes?.(this.observer);
+  }
+
+  async finish(): Promise<void> {
+    const { objects, existing, removeLast } = this.rollout;
+    await this.rollout.verify(this.observer);
+    const isNew = (one: Manifest): boolean => !existing.some((live) => objectId(live) === objectId(one));
+    // A domain that moves has its new Ingress before it loses the old one.
+    const routes = objects.filter((one) => this.isHeldBack(one)).sort((a, b) => Number(isNew(b)) - Number(isNew(a)));
+    for (const route of routes) {
+      if (isNew(route) || removeLast.length > 0) await this.waitForBackend(route);
+      await this.rollout.write(route);
+    }
+    for (const manifest of objects.filter((one) => toInterimRoute(one) !== undefined))
+      await this.rollout.write(manifest);
+    await this.remove(removeLast.filter(({ kind }) => kind === 'Ingress'));
+    for (const group of inStopOrder(removeLast.filter(isWorkload))) await this.remove(group);
+    // Policies go last, so that no pod is unprotected.
+    await this.remove(removeLast.filter((one) => one.kind !== 'Ingress' && !isWorkload(one)));
+  }
+
+  /** A domain may pass to another service, which must run first. A first Ingress comes at once, so that its certificate is ordered. */
+  private isHeldBack({ kind }: Manifest): boolean {
+    return kind === 'Ingress' && this.rollout.existing.some((one) => one.kind === 'Ingress');
+  }
+
+  private async findInterimRoutes(): Promise<Map<Manifest, Manifest | undefined>> {
+    const { objects, existing } = this.rollout;
+    if (findPortChanges(objects, existing, []).size === 0) return new Map();
+    const changes = findPortChanges(objects, existing, await this.session.objects.list(resources.pods));
+    const handedOver = objects.filter((one) => changes.get(serviceOf(one) ?? '') === true);
+    return new Map(handedOver.map((one) => [one, toInterimRoute(one)]));
+  }
+
+  /** A service without a health check has started before it listens. */
+  private async waitForBackend(route: Manifest): Promise<void> {
+    const { objects } = this.session;
+    const workloads = this.rollout.services.map(({ workload }) => workload);
+    const backend = workloads.find((one) => one.kind === 'Deployment' && serviceOf(one) === serviceOf(route));
+    if (backend === undefined) return;
+    await objects.waitUntil(shownName(backend), 'ready', async () => {
+      const { spec, status } = ((await objects.find(backend.kind, backend.metadata?.name)) ?? {}) as Deployment;
+      return spec?.replicas === 0 || Boolean(status?.readyReplicas);
+    });
+  }
+
+  private async remove(gone: readonly LiveObject[]): Promise<void> {
+    await this.session.objects.remove(gone);
+    for (const object of gone) this.observer.say(`Removed ${shownName(object)}`);
+  }
+}

@@ -1,0 +1,145 @@
+// Hands a release to the controller, or carries it out in this process where there is none.
+import { randomBytes, randomUUID } from 'node:crypto';
+import { resources } from '#api';
+import { labelValue, objectName } from '#compose';
+import {
+  describeRelease,
+  isFinished,
+  type ReleasePhase,
+  releases,
+  type ReleaseSpec,
+  type ReleaseStatus,
+} from '#compose/releases';
+import { formatPins, pinAnnotation } from '#images/pins';
+import { errorMessage, hasReason, ignoring, objectKey, UserError } from '#machinery';
+import { type ProjectObjects } from '../state/project-objects';
+import { releaseLabel } from '../state/records';
+import { deleteReleaseObjects, type LiveRelease } from '../state/release-objects';
+import { type Session } from '../state/session';
+import { carryOut } from './carry-out';
+import { type Content, contentKey, digestContent, packContent } from './content';
+import { followRelease } from './follow-release';
+import { Journal } from './journal';
+
+export interface Submission extends Pick<ReleaseSpec, 'command' | 'fingerprint' | 'images' | 'git'> {
+  readonly content: Content;
+  /** Pairs of name and ID: the versions of uploaded images that the servers must keep while the release waits. */
+  readonly pins: Iterable<readonly [string, string]>;
+  /** The project's Releases. Undefined if the cluster has no release controller. */
+  readonly releases: readonly LiveRelease[] | undefined;
+  /** Wraps the release if this process carries it out. */
+  readonly around?: (work: () => Promise<void>) => Promise<void>;
+}
+
+export interface ReleaseOutcome {
+  readonly phase: ReleasePhase;
+  /** Absent if the release has no record. */
+  readonly number?: number;
+  /** After a failure: the release that serves again. */
+  readonly returnedTo?: number;
+  readonly failedServices?: readonly string[];
+  readonly snapshots?: ReleaseStatus['snapshots'];
+}
+
+/** Its message has the causes, and says what serves now. */
+export class ReleaseFailure extends UserError {
+  constructor(
+    message: string,
+    readonly outcome: ReleaseOutcome,
+  ) {
+    super(message);
+  }
+}
+
+/** Resolves when the release has succeeded. Rejects with `ReleaseFailure` if it has ended otherwise. */
+export async function submitRelease(session: Session, submission: Submission): Promise<ReleaseOutcome> {
+  const release = submission.releases && (await findOrCreate(session, submission, submission.releases));
+  session.onRelease?.(release === undefined ? 'command' : 'controller');
+  const status = await (release === undefined ? carryOutHere(session, submission) : followRelease(session, release));
+  const { phase = 'Failed', number, returnedTo, failedServices, snapshots } = status;
+  const outcome = { phase, number, returnedTo, failedServices, snapshots };
+  if (phase === 'Deployed' || phase === 'Unchanged') return outcome;
+  throw new ReleaseFailure([status.failure, status.message].filter(Boolean).join('\n\n'), outcome);
+}
+
+/** Undefined if the cluster does not take the release, and no other is under way. */
+async function findOrCreate(
+  { objects, reporter }: Session,
+  submission: Submission,
+  earlier: readonly LiveRelease[],
+): Promise<LiveRelease | undefined> {
+  const { content, fingerprint } = submission;
+  const last = earlier.findLast((one) => !isFinished(one));
+  const isRepetition =
+    fingerprint !== undefined && last?.spec.fingerprint === fingerprint && content.flags.replace !== true;
+  if (isRepetition && last.spec.cancel === undefined) {
+    reporter.say(`Following ${reporter.escape(describeRelease(last))}, which deploys the same`);
+    return last;
+  }
+  let cause = 'the project is too large for a Release';
+  const packed = packContent(content);
+  try {
+    if (packed !== undefined) return await createRelease(objects, submission, packed);
+  } catch (error) {
+    if (!hasReason(error, 'Forbidden')) throw error;
+    cause = errorMessage(error);
+  }
+  if (last !== undefined)
+    throw new UserError(`cannot wait for ${describeRelease(last)}: ${cause}; try again when it has ended`);
+  reporter.warn(undefined, `this command carries out the release itself, so do not interrupt it: ${cause}`);
+  return undefined;
+}
+
+async function createRelease(objects: ProjectObjects, submission: Submission, packed: Buffer): Promise<LiveRelease> {
+  const { client, namespace, project } = objects;
+  const { command, fingerprint, images, git, content, pins } = submission;
+  const key = { namespace, name: `${objectName(project)}-${randomBytes(4).toString('hex')}` };
+  const labels = { [releaseLabel]: labelValue(project) };
+  const spec = {
+    project,
+    command,
+    fingerprint,
+    images,
+    git,
+    contentDigest: digestContent(packed),
+    replaces: content.flags.replace,
+  };
+  const metadata = { ...key, labels, annotations: { [pinAnnotation]: formatPins(pins) } };
+  // The name is random, so it exists only if the response to an earlier attempt was lost.
+  const release =
+    (await ignoring(client.create(releases, { metadata, spec }), 'AlreadyExists')) ?? (await client.get(releases, key));
+  const owner = {
+    apiVersion: `${releases.group}/${releases.version}`,
+    kind: releases.kind,
+    name: key.name,
+    uid: release.metadata?.uid ?? '',
+  };
+  const secret = {
+    metadata: { ...objectKey(release), ownerReferences: [owner] },
+    data: { [contentKey]: packed.toString('base64') },
+  };
+  try {
+    await ignoring(client.create(resources.secrets, secret), 'AlreadyExists');
+  } catch (error) {
+    if (hasReason(error, 'Forbidden')) await deleteReleaseObjects(objects, [release]);
+    throw error;
+  }
+  return release;
+}
+
+async function carryOutHere(
+  session: Session,
+  { command, git, content, around = (work) => work() }: Submission,
+): Promise<ReleaseStatus> {
+  const review = await ignoring(
+    session.objects.client.create(resources.selfSubjectReviews, {}),
+    'NotFound',
+    'Forbidden',
+  );
+  const author = review?.status?.userInfo?.username ?? '';
+  const journal = new Journal();
+  await around(() =>
+    carryOut(session, { id: randomUUID(), spec: { command, git }, author, content, journal, isTemporary: () => false }),
+  );
+  return journal.status;
+}

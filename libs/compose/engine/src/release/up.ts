@@ -1,0 +1,185 @@
+import { type Service } from '#api';
+import { digestOf, objectId, type Project, type ServicePlan } from '#compose';
+import { describeRelease, isFinished } from '#compose/releases';
+import { type Pins } from '#images/pins';
+import { UserError } from '#machinery';
+import { findPortChanges, hostsOf, selectBlocking } from '../control/handover';
+import { hasData } from '../control/snapshot';
+import { canRoll } from '../control/workload-control';
+import { whileHoldingVersions } from '../state/held-versions';
+import { addDigests } from '../state/image-facts';
+import { Observer } from '../state/observer';
+import { isClaim, isCurrent, isWorkload, serviceOf } from '../state/project-objects';
+import { findCurrent, listRecords, type ReleaseRecord } from '../state/records';
+import { listUnfinishedReleases } from '../state/release-objects';
+import { listReplicas, type Replica } from '../state/replica-list';
+import { serviceStateOf } from '../state/service-state';
+import { type Session } from '../state/session';
+import { describeChanges, formatChanges, type ReleasePlan } from '../up/describe-changes';
+import { findGone } from '../up/gone-objects';
+import { type PreparedUp, prepareUp } from '../up/prepare-up';
+import { type UpRequest, withGuests } from '../up/up-flags';
+import { openFilesRollout } from './files-rollout';
+import { readGitState } from './git-state';
+import { formatServiceImages } from './record-release';
+import { runRollout } from './rollout';
+import { type ReleaseOutcome, submitRelease } from './submit-release';
+
+export interface UpSummary {
+  readonly project: string;
+  readonly namespace: string;
+  /** Absent on a cluster on this machine. */
+  readonly release?: ReleaseOutcome;
+  readonly plan: ReleasePlan;
+  readonly replicas: readonly Replica[];
+  readonly domains: readonly string[];
+}
+
+/** Creates and updates the objects of a project, removes those that are gone, and waits for the services. */
+export async function up(session: Session, project: Project, request: UpRequest): Promise<UpSummary> {
+  const { cluster, objects } = session;
+  const isRemote = cluster.local === undefined;
+  const [prepared, records, git] = await Promise.all([
+    prepareUp(session, project, request),
+    isRemote ? listRecords(objects) : [],
+    isRemote ? readGitState(project.directory) : undefined,
+  ]);
+  const plan = describeUp(session, prepared);
+  let release: ReleaseOutcome | undefined;
+  if (!isRemote) await rollOutWithoutRelease(session, prepared);
+  else if (isAtRest(session, prepared, records)) release = reportUnchanged(session, prepared);
+  else release = await submitUp(session, prepared, plan, git);
+  const replicas = await listReplicas(session);
+  const domains = hostsOf(prepared.content.objects);
+  return { project: project.name, namespace: objects.namespace, release, plan, replicas, domains };
+}
+
+/** What `up` would do, with the images that are deployed. It builds nothing. */
+export async function previewUp(session: Session, project: Project, request: UpRequest): Promise<ReleasePlan> {
+  return describeUp(session, await prepareUp(session, project, { ...request, dryRun: true }));
+}
+
+/** `up` until the services have started, for the commands that stay attached. It records no release. */
+export async function startProject(
+  session: Session,
+  project: Project,
+  request: UpRequest,
+): Promise<{ services: readonly ServicePlan[]; pins: Pins; observer: Observer }> {
+  const prepared = await prepareUp(session, project, request);
+  await rollOutWithoutRelease(session, prepared);
+  const { content, plan } = prepared;
+  const services = plan.services.map((service, index) => {
+    const workload = structuredClone(service.workload);
+    addDigests(workload.spec?.template, ({ image = '' }) => content.services[index]?.images?.[image]?.digest);
+    return { ...service, workload };
+  });
+  return { services, pins: new Map(content.pins), observer: new Observer(session, request.waitTimeout * 1000) };
+}
+
+async function rollOutWithoutRelease(session: Session, prepared: PreparedUp): Promise<void> {
+  const { content, existing } = prepared;
+  const mayMeetRelease = session.cluster.local?.isServer !== false && content.flags.oneOff === undefined;
+  const [running] = mayMeetRelease ? await listUnfinishedReleases(session.objects) : [];
+  if (running !== undefined)
+    throw new UserError(`${describeRelease(running)} is under way; wait for it, or end it with nestor compose cancel`);
+  const rollout = await openFilesRollout(session, content, existing);
+  await holdVersions(session, prepared, () =>
+    runRollout(session, rollout, { waitMs: content.flags.waitTimeout * 1000 }),
+  );
+}
+
+function holdVersions(session: Session, { content, existing }: PreparedUp, work: () => Promise<void>): Promise<void> {
+  const { services } = content;
+  const hasToWait =
+    withGuests(services).some((one) => one.volumeCopy) || services.some((one) => one.dependencies.length > 0);
+  return whileHoldingVersions(session, new Map(hasToWait ? content.pins : []), existing, work);
+}
+
+function submitUp(
+  session: Session,
+  prepared: PreparedUp,
+  plan: ReleasePlan,
+  git: Awaited<ReturnType<typeof readGitState>>,
+) {
+  const { content, convergence, releases } = prepared;
+  const { reporter } = session;
+  const changes = formatChanges({ ...plan, services: plan.services.filter(({ action }) => action !== 'keep') });
+  if (changes.length > 0)
+    for (const line of ['Plan:', ...changes.map((one) => `  ${one}`)]) reporter.say(reporter.escape(line));
+  const workloads = content.services.map((service) => convergence.preview(service));
+  const { named, forceRecreate, renewAnonVolumes, removeOrphans } = content.flags;
+  const images = formatServiceImages(workloads);
+  // The revisions of the workloads cover the data, with a salt.
+  const wanted = [
+    ...content.services.map(({ workload }) => workload),
+    ...content.objects.filter((one) => !hasData(one)),
+  ];
+  return submitRelease(session, {
+    content,
+    releases,
+    git,
+    images,
+    command: ['up', ...named].join(' '),
+    fingerprint: digestOf([wanted, images, forceRecreate, renewAnonVolumes, removeOrphans]),
+    pins: [...content.pins, ...(content.uploads ?? [])],
+    around: (work) => holdVersions(session, prepared, work),
+  });
+}
+
+/** Whether a release would neither write nor wait for anything. */
+function isAtRest({ objects }: Session, prepared: PreparedUp, records: readonly ReleaseRecord[]): boolean {
+  const { content, convergence, existing, pods, releases = [] } = prepared;
+  const observation = { pods, warnings: [], now: objects.clock.now(), patienceMs: 0 };
+  const isReady = (live: (typeof existing)[number]): boolean => {
+    if (isWorkload(live)) return serviceStateOf(live, observation).phase === 'ready';
+    const { spec, status } = live as Service;
+    return live.kind !== 'Service' || spec?.type !== 'LoadBalancer' || status?.loadBalancer?.ingress?.[0] !== undefined;
+  };
+  const isInPlace = [...content.objects, ...content.services.map(({ workload }) => workload)].every((manifest) => {
+    const live = existing.find((one) => objectId(one) === objectId(manifest));
+    if (live === undefined || live.metadata?.deletionTimestamp !== undefined) return false;
+    return (isClaim(live) || isCurrent(live, manifest)) && objects.isFromTheseFiles(live) && isReady(live);
+  });
+  // The next release removes the variables and files that rollout histories no longer need.
+  const staying = content.services.map(({ workload }) => serviceOf(workload));
+  const gone = findGone(objects, content, existing).filter((one) => !hasData(one) || !staying.includes(serviceOf(one)));
+  const last = records.at(-1);
+  const isRecorded = last !== undefined && findCurrent(records) !== undefined;
+  const isLastSuccess =
+    releases.at(-1) === undefined || ['Deployed', 'Unchanged'].includes(releases.at(-1)?.status?.phase ?? '');
+  return (
+    isInPlace &&
+    isRecorded &&
+    last.status === 'deployed' &&
+    isLastSuccess &&
+    releases.every(isFinished) &&
+    gone.length === 0 &&
+    content.services.every((service) => convergence.chooseAction(service) === 'keep')
+  );
+}
+
+function reportUnchanged({ reporter }: Session, { content }: PreparedUp): ReleaseOutcome {
+  for (const { name } of content.services) reporter.say(`Service ${name} unchanged`);
+  return { phase: 'Unchanged' };
+}
+
+function describeUp({ objects }: Session, { content, convergence, existing, pods }: PreparedUp): ReleasePlan {
+  const gone = findGone(objects, content, existing);
+  const changed = content.services.filter((one) => convergence.replaces(one)).map(({ workload }) => workload);
+  const removedFirst = (content.removesFirst ? gone.filter(isWorkload) : selectBlocking(gone, changed, existing)).map(
+    serviceOf,
+  );
+  const interruptedHosts = hostsOf(existing.filter((one) => removedFirst.includes(serviceOf(one))));
+  const portChanges = findPortChanges(content.objects, existing, pods);
+  const services = content.services.map((service) => {
+    const action = convergence.chooseAction(service);
+    const label = serviceOf(service.workload) ?? '';
+    const hosts = hostsOf(content.objects.filter((one) => serviceOf(one) === label));
+    const isUnavailable =
+      action === 'replace'
+        ? !canRoll(service.workload) || portChanges.get(label) === false
+        : action === 'create' && hosts.some((host) => interruptedHosts.includes(host));
+    return { workload: convergence.preview(service), action, isUnavailable };
+  });
+  return describeChanges({ services, objects: content.objects, existing, gone });
+}

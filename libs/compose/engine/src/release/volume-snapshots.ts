@@ -1,0 +1,69 @@
+// A Job may migrate data, and no way back undoes that. So a release first takes a VolumeSnapshot of each replicated volume.
+import { type PersistentVolumeClaim } from '#api';
+import { labelValue } from '#compose';
+import { type ReleaseStatus } from '#compose/releases';
+import { compareText, type DeepReadonly, groupBy, ignoring, objectKey, pollUntil, UserError } from '#machinery';
+import { volumeAnnotations } from '#volumes';
+import { replicated, volumeSnapshots } from '#volumes/replicated';
+import { isClaim, type LiveObject, POLL_MS, type ProjectObjects } from '../state/project-objects';
+
+const snapshotLabel = 'compose.nestor.dev/snapshot-of';
+const SNAPSHOT_LIMIT_MS = 120_000;
+const KEPT_SNAPSHOTS = 3;
+
+type Snapshots = NonNullable<ReleaseStatus['snapshots']>;
+
+export function selectReplicatedClaims(existing: readonly LiveObject[]): DeepReadonly<PersistentVolumeClaim>[] {
+  return (existing.filter(isClaim) as DeepReadonly<PersistentVolumeClaim>[]).filter(
+    ({ metadata, status }) =>
+      status?.phase === 'Bound' &&
+      metadata?.deletionTimestamp === undefined &&
+      metadata?.annotations?.[volumeAnnotations.storageProvisioner] === replicated.driver,
+  );
+}
+
+/**
+ * Can be repeated. Rejects with `UserError` if a snapshot cannot be taken.
+ * @param suffix tells this release's snapshots from others
+ */
+export function takeVolumeSnapshots(
+  { client, clock, namespace, project }: ProjectObjects,
+  claims: readonly DeepReadonly<PersistentVolumeClaim>[],
+  suffix: string,
+): Promise<Snapshots> {
+  const take = async ({ metadata: { name: claim = '', uid = '' } = {} }: DeepReadonly<PersistentVolumeClaim>) => {
+    const key = { namespace, name: `${claim}.before-${suffix}` };
+    // Otherwise the snapshot would keep the space of a deleted claim reserved.
+    const ownerReferences = [{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', name: claim, uid }];
+    const metadata = { ...key, labels: { [snapshotLabel]: labelValue(project) }, ownerReferences };
+    await ignoring(
+      client.create(volumeSnapshots, { metadata, spec: { source: { persistentVolumeClaimName: claim } } }),
+      'AlreadyExists',
+    );
+    let cause = 'its machine does not respond';
+    const ready = await pollUntil(clock, { timeoutMs: SNAPSHOT_LIMIT_MS, intervalMs: POLL_MS }, async () => {
+      const snapshot = await client.get(volumeSnapshots, key);
+      cause = snapshot.status?.error?.message ?? cause;
+      return snapshot.status?.readyToUse === true && snapshot;
+    });
+    if (ready !== undefined) return { claim, snapshot: `${replicated.apiSnapshotPrefix}${ready.metadata?.uid}` };
+    // It would be taken later, and then not be what its name says.
+    await ignoring(client.delete(volumeSnapshots, key), 'NotFound');
+    throw new UserError(
+      `cannot take a snapshot of the volume ${claim} before the Jobs: ${cause}; --no-snapshot deploys without it`,
+    );
+  };
+  return Promise.all(claims.map(take));
+}
+
+/** Only after a success, so that repeated attempts never remove the snapshot from before the first failure. */
+export async function pruneVolumeSnapshots({ client, namespace, project }: ProjectObjects): Promise<void> {
+  const labelSelector = `${snapshotLabel}=${labelValue(project)}`;
+  const { items } = await client.list(volumeSnapshots, { namespace, labelSelector });
+  const sorted = items.toSorted((a, b) =>
+    compareText(a.metadata?.creationTimestamp ?? '', b.metadata?.creationTimestamp ?? ''),
+  );
+  for (const ofClaim of groupBy(sorted, ({ spec }) => spec.source.persistentVolumeClaimName).values())
+    for (const old of ofClaim.slice(0, -KEPT_SNAPSHOTS))
+      await ignoring(client.delete(volumeSnapshots, objectKey(old)), 'NotFound');
+}

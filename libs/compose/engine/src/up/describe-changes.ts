@@ -1,0 +1,144 @@
+// The plan of a release, for people and for `-o json`. It names variables, and never their values.
+import { type Secret } from '#api';
+import { type Manifest, objectId } from '#compose';
+import { readPins, shortId, taggedName } from '#images/pins';
+import { hostsOf } from '../control/handover';
+import { servicesIn } from '../control/removal';
+import { containersOf, splitDigest } from '../state/image-facts';
+import { isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
+import { type LiveWorkload } from '../state/service-state';
+
+/** On a workload: the variables that were changed without a file, with commas between them. */
+export const editedVariablesAnnotation = 'compose.nestor.dev/edited-variables';
+
+export interface NameChanges {
+  readonly added: readonly string[];
+  readonly changed: readonly string[];
+  readonly removed: readonly string[];
+}
+
+export interface ServiceChange {
+  readonly service: string;
+  /** `update` changes the replicas or update settings. `run` is for a Job. */
+  readonly action: 'create' | 'replace' | 'update' | 'start' | 'run' | 'remove' | 'keep';
+  /** With their digests, as far as they are known. */
+  readonly images: string;
+  readonly previousImages?: string;
+  readonly variables: NameChanges;
+  /** The variables whose change in the dashboard this release undoes. */
+  readonly undoes: readonly string[];
+  /** Whether requests to it fail for a time. */
+  readonly isUnavailable: boolean;
+}
+
+export interface ReleasePlan {
+  readonly services: readonly ServiceChange[];
+  readonly domains: Omit<NameChanges, 'changed'>;
+}
+
+export interface ChangeFacts {
+  /** The workloads as they will be written, or as they are if they are removed. */
+  readonly services: readonly (Pick<ServiceChange, 'action' | 'isUnavailable'> & { readonly workload: LiveWorkload })[];
+  /** The other objects that are written. */
+  readonly objects: readonly Manifest[];
+  readonly existing: readonly LiveObject[];
+  readonly gone: readonly LiveObject[];
+}
+
+export function describeChanges({ services, objects, existing, gone }: ChangeFacts): ReleasePlan {
+  const removed = gone
+    .filter((one) => isWorkload(one) && servicesIn(one).length > 0)
+    .map((workload) => ({ workload, action: 'remove', isUnavailable: false }) as const);
+  const ending = new Set([...gone, ...objects].map(objectId));
+  const before = hostsOf(existing);
+  const after = hostsOf([...existing.filter((one) => !ending.has(objectId(one))), ...objects]);
+  return {
+    services: [...services, ...removed].map(({ workload, action, isUnavailable }) => {
+      const live = existing.find((one) => objectId(one) === objectId(workload));
+      const hasNewPods = live !== undefined && (action === 'replace' || action === 'run');
+      const variables = hasNewPods
+        ? compareVariables(readVariables(live, existing), readVariables(workload, [...objects, ...existing]))
+        : { added: [], changed: [], removed: [] };
+      const edited = live?.metadata?.annotations?.[editedVariablesAnnotation]?.split(',') ?? [];
+      const stillEdited = workload.metadata?.annotations?.[editedVariablesAnnotation]?.split(',') ?? [];
+      return {
+        service: serviceOf(workload) ?? '',
+        action,
+        images: formatImages(workload),
+        previousImages: live && formatImages(live),
+        variables,
+        undoes: [...variables.changed, ...variables.removed].filter(
+          (one) => edited.includes(one) && !stillEdited.includes(one),
+        ),
+        isUnavailable,
+      };
+    }),
+    domains: {
+      added: after.filter((one) => !before.includes(one)),
+      removed: before.filter((one) => !after.includes(one)),
+    },
+  };
+}
+
+/** A line for each service and for the domains. */
+export function formatChanges({ services, domains }: ReleasePlan): string[] {
+  return [
+    ...services.flatMap((change) => [
+      `${change.service} ${describeAction(change)}`,
+      ...formatNames('variable', change.variables).map((line) => `  ${line}`),
+      ...change.undoes.map((name) => `  this undoes the change of ${name} that was made in the dashboard`),
+    ]),
+    ...formatNames('domain', domains),
+  ];
+}
+
+/** `shop (3f2a9c1b7d10), nginx:1.27 (a484819eb602)`, with the versions of uploads and the digests of other images. */
+export function formatImages({ spec }: LiveWorkload): string {
+  const images = containersOf(spec?.template).map(({ image = '' }) => {
+    const { name, digest = readPins(spec?.template).get(taggedName(image) ?? '') } = splitDigest(image);
+    return digest === undefined ? name : `${name} (${shortId(digest)})`;
+  });
+  return [...new Set(images)].join(', ');
+}
+
+function describeAction({ action, images, previousImages, isUnavailable }: ServiceChange): string {
+  const instead = previousImages === undefined || previousImages === images ? '' : ` instead of ${previousImages}`;
+  const texts = {
+    create: `starts with ${images}`,
+    start: 'starts again',
+    replace: `is replaced with ${images}${instead}, and ${isUnavailable ? 'is unavailable' : 'keeps serving'} meanwhile`,
+    update: 'gets other replicas or update settings',
+    run: `runs ${previousImages === undefined ? '' : 'again '}with ${images}${instead}`,
+    remove: 'is removed',
+    keep: 'is unchanged',
+  };
+  return texts[action] + (action === 'create' && isUnavailable ? '; requests to its domain fail meanwhile' : '');
+}
+
+function formatNames(noun: string, changes: Partial<NameChanges>): string[] {
+  return Object.entries(changes)
+    .filter(([, names]) => names.length > 0)
+    .map(([how, names]) => `${how} ${noun}${names.length > 1 ? 's' : ''}: ${names.join(', ')}`);
+}
+
+/** By name, the values in all containers. */
+function readVariables({ spec }: LiveWorkload, objects: readonly LiveObject[]): Map<string, string> {
+  const variables = new Map<string, string>();
+  for (const { name, value = '', valueFrom } of containersOf(spec?.template).flatMap(({ env = [] }) => env)) {
+    const { name: source, key = '' } = valueFrom?.secretKeyRef ?? {};
+    const secret = objects.find(({ kind, metadata }) => kind === 'Secret' && metadata?.name === source) as
+      | Secret
+      | undefined;
+    const text = secret ? Buffer.from(secret.data?.[key] ?? '', 'base64').toString() : value.replaceAll('$$', '$');
+    variables.set(name, `${variables.get(name) ?? ''}\0${text}`);
+  }
+  return variables;
+}
+
+function compareVariables(before: ReadonlyMap<string, string>, after: ReadonlyMap<string, string>): NameChanges {
+  return {
+    added: [...after.keys()].filter((name) => !before.has(name)),
+    changed: [...after.keys()].filter((name) => before.has(name) && before.get(name) !== after.get(name)),
+    removed: [...before.keys()].filter((name) => !after.has(name)),
+  };
+}

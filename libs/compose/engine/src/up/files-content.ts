@@ -1,0 +1,44 @@
+import { type Manifest, type ServicePlan } from '#compose';
+import { type ImageFactsByName } from '../state/image-facts';
+import { type UpRequest } from './up-flags';
+
+/** What is left of a `ServicePlan` once the images are built. */
+export interface PlannedService extends Pick<
+  ServicePlan,
+  'name' | 'workload' | 'dependencies' | 'restart' | 'volumeCopy'
+> {
+  readonly guests?: readonly Pick<ServicePlan, 'name' | 'volumeCopy'>[];
+  /** Absent if no node has read its images. */
+  readonly images?: ImageFactsByName;
+}
+
+/**
+ * What `up` wants, as JSON. It says nothing about what runs now, because another release may come first.
+ * A server of a later version reads it, so fields may only be added.
+ */
+export interface FilesContent {
+  readonly type: 'files';
+  /** The paths of the Compose files. */
+  readonly files?: readonly string[];
+  /** Each comes after those that it depends on. */
+  readonly services: readonly PlannedService[];
+  /** The objects that are no services. */
+  readonly objects: readonly Manifest[];
+  /** The `objectId`s of other objects that stay. */
+  readonly declared: readonly string[];
+  /** The dependencies of all services of the files, also of those that are not selected. Names are labels. */
+  readonly dependencies: Readonly<Record<string, ServicePlan['dependencies']>>;
+  /** Pairs of name and ID: the versions of uploaded images that the command has chosen. */
+  readonly pins: readonly (readonly [string, string])[];
+  /** The latest uploads when the command ran. Absent: those at the time of each write count. */
+  readonly uploads?: readonly (readonly [string, string])[];
+  /** Pairs of service and image ID, on a cluster on this machine. */
+  readonly localImageIds?: readonly (readonly [string, string])[];
+  /** The UIDs of the claims that `--renew-anon-volumes` deletes. */
+  readonly renewedClaims: readonly string[];
+  /** Whether the services that are gone end before any other starts. */
+  readonly removesFirst: boolean;
+  /** The services whose `failure_action` rules out the way back. */
+  readonly keptOnFailure: readonly string[];
+  readonly flags: UpRequest;
+}

@@ -1,0 +1,128 @@
+// A node reads the images of a remote cluster, because only nodes have its mirrors, logins and uploads.
+import { randomBytes } from 'node:crypto';
+import { isReplicated, objectId, type Project, roleLabel, type ServicePlan, type Target, type Warn } from '#compose';
+import { inspectAnnotation, type Pins, readInspection, taggedName } from '#images/pins';
+import { errorMessage, getOrCreate, hasReason, UserError } from '#machinery';
+import { isPodTerminal } from '#pods';
+import { unmountedPaths } from '../state/container-data';
+import { containersOf, type ImageFacts, type ImageFactsByName, readImageFacts } from '../state/image-facts';
+import { type Observer } from '../state/observer';
+import { type LivePod } from '../state/pod-state';
+import { type LiveObject, type ProjectObjects } from '../state/project-objects';
+import { VolumeCopier } from './copy-volumes';
+import { memberNames, withGuests } from './up-flags';
+
+const role = 'inspection';
+/** An older pod is taken to be left by an interrupted command. */
+const ABANDONED_MS = 3_600_000;
+/** Otherwise the defaults of a team's namespace would apply, and a nearly full quota would refuse the pod. */
+const smallResources = { requests: { cpu: '1m', memory: '16Mi' }, limits: { cpu: '1', memory: '64Mi' } };
+
+/** By the service that owns the workload. */
+export type FactsByService = ReadonlyMap<string, ImageFactsByName>;
+
+interface InspectionRequest {
+  readonly objects: ProjectObjects;
+  readonly observer: Observer;
+  readonly warn: Warn;
+  readonly existing: readonly LiveObject[];
+  /** The version of each uploaded image that new pods get. */
+  readonly uploads: Pins;
+}
+
+/** What the deployed workloads have recorded. A service of an earlier version has nothing, and so stays as it is until it is replaced. */
+export function readDeployedFacts(services: readonly ServicePlan[], existing: readonly LiveObject[]): FactsByService {
+  return new Map(
+    services.flatMap(({ name, workload }) => {
+      const facts = readImageFacts(existing.find((one) => objectId(one) === objectId(workload)));
+      return facts === undefined ? [] : [[name, facts] as const];
+    }),
+  );
+}
+
+/** Reads each image at most once. As in Docker, a tag that is known is looked up again only with `pull_policy: always`. */
+export class ImageInspector {
+  private readonly inspections = new Map<string, Promise<ImageFacts | undefined>>();
+  private readonly copier: VolumeCopier;
+
+  constructor(private readonly request: InspectionRequest) {
+    this.copier = new VolumeCopier(request.objects, request.observer, request.warn, request.uploads);
+  }
+
+  /** Rejects with `UserError` if an image cannot be pulled. No service has been changed then. */
+  async inspect(services: readonly ServicePlan[], deployed: FactsByService): Promise<FactsByService> {
+    const searches = services.map(async (service) => {
+      const known = [deployed.get(service.name), ...deployed.values()];
+      const found = containersOf(service.workload.spec?.template).map(async ({ image = '', imagePullPolicy }) => {
+        const uploadId = this.request.uploads.get(taggedName(image) ?? '');
+        const mayHaveMoved = imagePullPolicy === 'Always' && uploadId === undefined;
+        const earlier = known.map((one) => one?.[image]).find((one) => one !== undefined && one.uploadId === uploadId);
+        const read = () => this.read(service, { image, imagePullPolicy }, uploadId);
+        const facts = earlier && !mayHaveMoved ? earlier : await getOrCreate(this.inspections, image, read);
+        return facts === undefined ? [] : [[image, facts] as const];
+      });
+      return [service.name, Object.fromEntries((await Promise.all(found)).flat())] as const;
+    });
+    // All pods are removed before an error ends the command.
+    await Promise.allSettled([...searches, ...this.inspections.values()]);
+    if (this.inspections.size > 0) await this.deleteAbandoned();
+    return new Map([...deployed, ...(await Promise.all(searches))]);
+  }
+
+  private async read(
+    { name, pullPod }: ServicePlan,
+    container: { readonly image: string; readonly imagePullPolicy?: string },
+    uploadId: string | undefined,
+  ): Promise<ImageFacts | undefined> {
+    const pod = structuredClone(pullPod);
+    pod.metadata.name += `-${randomBytes(3).toString('hex')}`;
+    pod.metadata.labels = { ...pod.metadata.labels, [roleLabel]: role };
+    pod.metadata.annotations = { ...pod.metadata.annotations, [inspectAnnotation]: 'true' };
+    Object.assign(pod.spec!.containers[0]!, container, { resources: smallResources });
+    const isRead = (live: LivePod): boolean => readInspection(live) !== undefined || isPodTerminal(live);
+    let cause = 'its node does not report it';
+    try {
+      const inspection = await this.copier.withPod(name, pod, isRead, readInspection);
+      if (inspection !== undefined) return { ...inspection, uploadId };
+    } catch (error) {
+      // The service's own pod may still be allowed, or get a node that has the image.
+      const mayBeElsewhere = container.imagePullPolicy === 'Never' && error instanceof UserError;
+      if (!mayBeElsewhere && !hasReason(error, 'Forbidden')) throw error;
+      cause = errorMessage(error).split('\n')[0] ?? '';
+    }
+    const effect = 'so its tag is not fixed to a digest, and its VOLUME and HEALTHCHECK do not count';
+    this.request.warn(undefined, `cannot read the image ${container.image} (${cause}), ${effect}`);
+    return undefined;
+  }
+
+  private deleteAbandoned(): Promise<void> {
+    const { objects, existing } = this.request;
+    const isAbandoned = ({ metadata }: LiveObject): boolean =>
+      metadata?.labels?.[roleLabel] === role &&
+      objects.clock.now() - Date.parse(metadata.creationTimestamp ?? '') > ABANDONED_MS;
+    return objects.delete(existing.filter(isAbandoned));
+  }
+}
+
+/**
+ * What the converter takes from the images.
+ * @param services converted without that, so that their mounts are those of the files
+ */
+export function applyImageFacts(
+  services: readonly ServicePlan[],
+  facts: FactsByService,
+  { project, warn, oneOff }: { readonly project: Project; readonly warn: Warn; readonly oneOff?: string },
+): Pick<Target, 'imageVolumes' | 'imageHealthChecks'> {
+  const imageVolumes = new Map<string, readonly string[]>();
+  const imageHealthChecks = new Map<string, object | undefined>();
+  for (const { name, container } of withGuests(services)) {
+    const owner = services.find((one) => memberNames(one).includes(name))?.name ?? '';
+    const image = facts.get(owner)?.[container.image ?? ''];
+    imageHealthChecks.set(name, image?.healthcheck);
+    const paths = unmountedPaths(image?.volumes, container, { isEngine: false });
+    if (paths.length === 0 || name === oneOff) continue;
+    if (!isReplicated(project.services[name] ?? {})) imageVolumes.set(name, paths);
+    else warn(undefined, `${name} has replicas, so the data in VOLUME ${paths.join(', ')} ends with each container`);
+  }
+  return { imageVolumes, imageHealthChecks };
+}
