@@ -9,6 +9,7 @@ export {
   type ImageCollection,
   type ImageContent,
   type ImageCredentials,
+  type ImageDetails,
   isOnlyUploaded,
   isUploadName,
 } from './src/image-service';

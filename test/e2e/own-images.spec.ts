@@ -2,6 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pauseCode, staticElf, thisArchitecture } from '#images';
+import { inspectAnnotation, readInspection } from '#images/pins';
 import { FakeRegistry } from '../engine/runtime/images/fake-registry';
 import { ForwardProxy } from '../engine/runtime/images/forward-proxy';
 import { digestOf, type MadeImage, makeImage, makeTar, mediaTypes } from '../engine/runtime/images/made-image';
@@ -88,6 +89,17 @@ describe("a user's own images, in a cluster without root", () => {
     expect((await fetch(`${url}/manifests/v1`, { method: 'PUT', headers, body: image.manifest })).status).toBe(201);
     await cluster.kubectl('create', 'deployment', 'pushed', `--image=localhost:${port}/app:v1`);
     await runs('pushed', image);
+  });
+
+  it('reports what an image without a shell declares, at the latest when its pod has failed', async () => {
+    const healthcheck = { Test: ['CMD', '/check'] };
+    const image = await makeImage([[{ name: 'empty' }]], { Volumes: { '/data': {} }, Healthcheck: healthcheck });
+    registry.put('app', 'v3', image);
+    const flags = [`--image=${company}/app:v3`, '--restart=Never', `--annotations=${inspectAnnotation}=true`];
+    await cluster.kubectl('run', 'inspected', ...flags, '--command', '--', 'sh');
+    const pod = await cluster.kubectl('wait', 'pod/inspected', '--for=jsonpath={.status.phase}=Failed', '-o', 'json');
+    const expected = { digest: digestOf(image.manifest), volumes: ['/data'], healthcheck };
+    expect(readInspection(JSON.parse(pod) as object)).toEqual(expected);
   });
 
   it('runs a built image with the tag latest, and restarts its workloads after the next build', async () => {

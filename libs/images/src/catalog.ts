@@ -10,6 +10,8 @@ export interface ImageRecord {
   readonly tags: readonly string[];
   /** `docker.io/library/nginx@sha256:…` */
   readonly digests: readonly string[];
+  /** By tag: the digest that its last pull resolved to. `digests` cannot tell, since several indexes may list one image. */
+  readonly pulledDigests?: Readonly<Record<string, string>>;
   /** The digests of its manifests, configuration and compressed layers. */
   readonly blobs: readonly string[];
   /** The chain IDs of its layers, lowest first. */

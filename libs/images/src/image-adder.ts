@@ -23,7 +23,10 @@ export class ImageAdder {
     chain: readonly ChainLayer[],
     progress: ImageProgress,
     signal: AbortSignal,
-    { parsed, ...names }: Pick<ImageRecord, 'id' | 'tags' | 'digests' | 'blobs'> & { readonly parsed: ParsedConfig },
+    {
+      parsed,
+      ...names
+    }: Pick<ImageRecord, 'id' | 'tags' | 'digests' | 'pulledDigests' | 'blobs'> & { readonly parsed: ParsedConfig },
   ): Promise<void> {
     const { layers: store, catalog, clock } = this.dependencies;
     const layers = chain.map(({ chainId }) => chainId);

@@ -34,6 +34,7 @@ export function withImage(images: readonly ImageRecord[], added: ImageRecord): I
       ...existing,
       tags: union(existing.tags, added.tags),
       digests: union(existing.digests, added.digests),
+      ...(added.pulledDigests && { pulledDigests: { ...existing.pulledDigests, ...added.pulledDigests } }),
       blobs: union(existing.blobs, added.blobs),
       isPinned: existing.isPinned || added.isPinned,
     },

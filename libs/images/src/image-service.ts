@@ -11,6 +11,14 @@ export interface ImageStatus {
   readonly username?: string;
 }
 
+export interface ImageDetails extends ImageStatus {
+  readonly volumes: readonly string[];
+  /** Docker's `Healthcheck`, not validated. */
+  readonly healthcheck?: object;
+  /** `sha256:…`, as the registry answered the last pull of the tag. Absent if the runtime does not know it. */
+  readonly pulledDigest?: string;
+}
+
 /** The start of the name that a node gives to its copy of an uploaded image. */
 export const uploadNamePrefix = 'nestor.local/uploads/';
 export const isUploadName = (tag: string): boolean => tag.startsWith(uploadNamePrefix);

@@ -7,6 +7,7 @@ import {
   type ImageCollection,
   type ImageContent,
   type ImageCredentials,
+  type ImageDetails,
   type ImageStatus,
   isOnlyUploaded,
 } from './image-service';
@@ -114,6 +115,7 @@ export class ImageStore {
         id: resolved.id,
         tags: tag === undefined ? [] : [tag],
         digests: named.digest === undefined ? [] : [named.digest],
+        ...(tag === undefined ? {} : { pulledDigests: { [tag]: resolved.digest } }),
         blobs: resolved.blobs,
         parsed: resolved.parsed,
       });
@@ -158,6 +160,15 @@ export class ImageStore {
   async status(image: string): Promise<ImageStatus | undefined> {
     const found = findImage(await this.catalog.read(), image);
     return found === undefined ? undefined : statusOf(found);
+  }
+
+  /** Like `status`, with what the image declares, and the digest of the last pull of `name`. */
+  async inspect(image: string, name: string): Promise<ImageDetails | undefined> {
+    const found = findImage(await this.catalog.read(), image);
+    if (found === undefined) return undefined;
+    const reference = parseReference(name);
+    const pulledDigest = reference && found.pulledDigests?.[formatReference(reference)];
+    return { ...statusOf(found), volumes: found.config.volumes, healthcheck: found.config.healthcheck, pulledDigest };
   }
 
   async list(): Promise<readonly ImageStatus[]> {

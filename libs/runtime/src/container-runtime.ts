@@ -3,6 +3,7 @@ import {
   type GarbagePolicy,
   type ImageCollection,
   type ImageCredentials,
+  type ImageDetails,
   type ImageStatus,
   type ImageContent,
 } from '#images';
@@ -361,6 +362,11 @@ export interface ContainerRuntime {
   /** Whether images are simulated. Containers with the pull policy `Never` then start, as if their image were present. */
   readonly hasSimulatedImages?: boolean;
   imageStatus(image: string): Promise<ImageStatus | undefined>;
+  /**
+   * Like `imageStatus`, with what the image declares. Absent if images are simulated.
+   * @param name the tag to which `pulledDigest` refers
+   */
+  inspectImage?(image: string, name: string): Promise<ImageDetails | undefined>;
   listImages(): Promise<readonly ImageStatus[]>;
   /** @returns the image's id */
   pullImage(image: string, credentials?: ImageCredentials): Promise<string>;

@@ -12,6 +12,7 @@ import { withHostMutex } from '#process';
 import { silentLogger } from '#telemetry';
 import { configOf, layerOf } from '../../e2e/uploads/layers';
 import { containerOf, describeContainerRuntime, sandboxOf } from './container-runtime.contract';
+import { describeImageInspection } from './image-inspection.contract';
 import { FakeRegistry } from './images/fake-registry';
 import { digestOf, imageOf } from './images/made-image';
 import { describePods, Pods, until } from './pods.contract';
@@ -90,6 +91,7 @@ describe('pods on Docker', () => {
   }
 
   describePods(() => pods);
+  describeImageInspection(() => pods);
 
   test('adds an uploaded image from the layers that the engine lacks, and refuses a damaged one', async () => {
     const [base, ...tops] = [0, 1, 2, 3].map((index) => layerOf(`${own} ${index}`)) as [Buffer, ...Buffer[]];

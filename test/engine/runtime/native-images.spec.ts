@@ -11,6 +11,7 @@ import { withHostMutex } from '#process';
 import { createNativeRuntime, type NativeRuntime, purgeNative } from '#runtime';
 import { silentLogger } from '#telemetry';
 import { configOf, layerOf } from '../../e2e/uploads/layers';
+import { describeImageInspection } from './image-inspection.contract';
 import { FakeRegistry } from './images/fake-registry';
 import { digestOf, type LayerEntry, makeImage } from './images/made-image';
 import { Pods } from './pods.contract';
@@ -61,6 +62,8 @@ describe('images on the native runtime', () => {
     await purgeNative({ directory: join(home, 'native'), cluster, clock: systemClock });
     rmSync(home, { recursive: true });
   });
+
+  describeImageInspection(() => pods);
 
   test('runs and mounts an image with 127 layers, where upper layers override lower ones', async () => {
     const more = Array.from({ length: 126 }, (_, index): LayerEntry[] => [

@@ -31,6 +31,8 @@ export interface StartRequest extends Pick<ContainerSources, 'pod' | 'container'
   readonly targetContainerId: string | undefined;
   /** Aborted when the pod terminates: nothing is started after that. */
   readonly signal: AbortSignal;
+  /** Called when the image is present, and the pod may use it. */
+  onImage(image: EnsuredImage): void;
   /** Called when the container runs, before its postStart hook. */
   onStarted(containerId: string): void;
 }
@@ -64,6 +66,7 @@ export class ContainerStarter {
     };
     const imageVolumes = await unlessAborted(signal, () => this.imageVolumesOf(request));
     const image = await unlessAborted(signal, () => this.imageOf(request));
+    request.onImage(image);
     const awaitsClient =
       request.attempt === 0 && pod.metadata?.annotations?.[startOnAttachAnnotation] === container.name;
     if (awaitsClient) await this.attachments.waitForClient(uidOf(pod), signal);

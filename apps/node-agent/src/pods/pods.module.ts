@@ -14,6 +14,7 @@ import { ResourceMeter } from './eviction/resource-meter';
 import { StorageEvictor } from './eviction/storage-evictor';
 import { NodeWatcher } from './node-watcher';
 import { ContainerStarts } from './worker/container-starts';
+import { ImageInspector } from './worker/image-inspector';
 import { PodActions } from './worker/pod-actions';
 import { PodAdmission } from './worker/pod-admission';
 import { PodCleaner } from './worker/pod-cleaner';
@@ -34,6 +35,7 @@ import { StatusWriter } from './worker/status-writer';
     PodSyncer,
     PodAdmission,
     PodObserver,
+    ImageInspector,
     PodActions,
     SandboxCreator,
     ContainerStarts,

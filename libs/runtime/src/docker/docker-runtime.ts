@@ -1,7 +1,13 @@
 import { mkdir } from 'node:fs/promises';
 import { type Writable } from 'node:stream';
 import { type ContainerCreateOptions, type ContainerInfo } from 'dockerode';
-import { type GarbagePolicy, type ImageCredentials, type ImageStatus, type ImageContent } from '#images';
+import {
+  type GarbagePolicy,
+  type ImageCredentials,
+  type ImageDetails,
+  type ImageStatus,
+  type ImageContent,
+} from '#images';
 import { errorMessage, pollUntil } from '#machinery';
 import { ignoreCodes } from '#host';
 import { execBounded } from '../bounded-exec';
@@ -316,6 +322,10 @@ export class DockerRuntime implements ContainerRuntime {
 
   imageStatus(image: string): Promise<ImageStatus | undefined> {
     return this.images.status(image);
+  }
+
+  inspectImage(image: string, name: string): Promise<ImageDetails | undefined> {
+    return this.images.inspect(image, name);
   }
 
   listImages(): Promise<readonly ImageStatus[]> {

@@ -1,5 +1,5 @@
 import { type ImageInfo, type ImageInspectInfo } from 'dockerode';
-import { type ImageCredentials, type ImageStatus, normalizeImage } from '#images';
+import { type ImageCredentials, type ImageDetails, type ImageStatus, normalizeImage } from '#images';
 import { type Clock, RecentValues, type Timer } from '#machinery';
 import { RuntimeError } from '../container-runtime';
 import { type Engine } from './engine';
@@ -12,6 +12,8 @@ const stallMs = 60_000;
 export class ImageStore {
   /** `repository@digest` by image id. Never outdated, since an id is a hash of the image. */
   private readonly digests = new RecentValues<string, string>(10_000);
+  /** By normalized name: the digest that its last pull resolved to. The engine does not record which digest a tag had. */
+  private readonly pulledDigests = new RecentValues<string, string>(10_000);
 
   constructor(
     private readonly engine: Engine,
@@ -19,9 +21,30 @@ export class ImageStore {
   ) {}
 
   async status(image: string): Promise<ImageStatus | undefined> {
+    const info = await this.find(image);
+    return info && this.remember(info);
+  }
+
+  /** Like `status`, with what the image declares, and the digest of the last pull of `name`. */
+  async inspect(image: string, name: string): Promise<ImageDetails | undefined> {
+    const info = await this.find(image);
+    if (info === undefined) return undefined;
+    const status = this.remember(info);
+    const config = info.Config as { Volumes?: object | null; Healthcheck?: object | null } | undefined;
+    const pulled = this.pulledDigests.get(normalizeImage(name) ?? name);
+    return {
+      ...status,
+      volumes: Object.keys(config?.Volumes ?? {}),
+      healthcheck: config?.Healthcheck ?? undefined,
+      // Another client of the engine may have moved the tag since.
+      pulledDigest: status.digests.some((digest) => digest.endsWith(`@${pulled}`)) ? pulled : undefined,
+    };
+  }
+
+  private async find(image: string): Promise<ImageInspectInfo | undefined> {
     if (normalizeImage(image) === undefined) return undefined;
     try {
-      return this.remember(await this.engine.call((docker) => docker.inspectImage(image), 'image-not-found'));
+      return await this.engine.call((docker) => docker.inspectImage(image), 'image-not-found');
     } catch (error) {
       if (error instanceof RuntimeError && ['image-not-found', 'not-found', 'invalid-argument'].includes(error.code))
         return undefined;
@@ -83,7 +106,11 @@ export class ImageStore {
         expectProgress();
         const lines = (rest + chunk.toString('utf8')).split('\n');
         rest = lines.pop() ?? '';
-        for (const line of lines) checkProgress(line);
+        for (const line of lines) {
+          checkProgress(line);
+          const [, digest] = /"Digest: (sha256:[0-9a-f]{64})"/.exec(line) ?? [];
+          if (digest !== undefined) this.pulledDigests.set(name, digest);
+        }
       }
       checkProgress(rest);
     } catch (error) {

@@ -4,6 +4,7 @@ import {
   type GarbagePolicy,
   type ImageCollection,
   type ImageCredentials,
+  type ImageDetails,
   type ImageStatus,
   type ImageStore,
   type ImageContent,
@@ -302,6 +303,10 @@ export class NativeRuntime implements ContainerRuntime {
 
   async imageStatus(image: string): Promise<ImageStatus | undefined> {
     return (await this.images()).status(image);
+  }
+
+  async inspectImage(image: string, name: string): Promise<ImageDetails | undefined> {
+    return (await this.images()).inspect(image, name);
   }
 
   async listImages(): Promise<readonly ImageStatus[]> {

@@ -24,6 +24,7 @@ import {
 } from '../../pod-model/pod-view';
 import { CLOCK, CONFIG, RANDOM, RECORDER, RUNTIME } from '../../tokens';
 import { type MountedVolume } from '../../volumes/volume';
+import { ImageInspector } from './image-inspector';
 import { type PodWorker } from './pod-worker';
 
 /** The failed starts of one pod's containers, by name. */
@@ -51,6 +52,7 @@ export class ContainerStarts {
     @Inject(RANDOM) private readonly random: () => number,
     @Inject(RECORDER) private readonly recorder: EventRecorder,
     private readonly images: ImageManager,
+    private readonly inspector: ImageInspector,
     private readonly starter: ContainerStarter,
     private readonly stopper: ContainerStopper,
   ) {}
@@ -118,6 +120,9 @@ export class ContainerStarts {
         targetContainerId: runningTargetOf(view, container),
         volumes,
         signal: worker.signal,
+        onImage: (image) => {
+          if (name === pod.spec?.containers[0]?.name && this.inspector.isDue(worker)) worker.firstImage = image;
+        },
         onStarted: (id) => {
           startedId = id;
           if (container.lifecycle?.postStart !== undefined) this.hooksPending.add(id);

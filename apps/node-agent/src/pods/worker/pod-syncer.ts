@@ -13,6 +13,7 @@ import { type PodView } from '../../pod-model/pod-view';
 import { ProbeManager } from '../../probes/probe-manager';
 import { CLOCK, RECORDER } from '../../tokens';
 import { ContainerStarts } from './container-starts';
+import { ImageInspector } from './image-inspector';
 import { PodActions } from './pod-actions';
 import { PodAdmission } from './pod-admission';
 import { PodCleaner } from './pod-cleaner';
@@ -38,6 +39,7 @@ export class PodSyncer {
     private readonly admission: PodAdmission,
     private readonly observer: PodObserver,
     private readonly starts: ContainerStarts,
+    private readonly inspector: ImageInspector,
     private readonly actions: PodActions,
     private readonly cleaner: PodCleaner,
   ) {}
@@ -60,6 +62,7 @@ export class PodSyncer {
       return this.cleaner.finish(worker);
     if (worker.signalRequest !== undefined) await this.actions.sendSignal(worker, observation.containers);
     if (termination === undefined) await worker.resizer.resize(worker.current, observation.containers);
+    if (this.inspector.isDue(worker)) await this.inspector.inspect(worker, observation.containers);
     const view = this.observer.viewOf(worker, observation);
     const decision = decide(view);
     const isFinished = decision.state === 'finished';
@@ -131,6 +134,7 @@ export class PodSyncer {
     const { foreignEnd, verdict } = worker.lifecycle;
     const previous = { ...(this.statuses.statusOf(worker.uid) ?? worker.current.status), ...foreignEnd };
     const status = computeStatus(view, previous, this.node, isFinished, verdict);
+    if (worker.imageInspection !== undefined) status.conditions?.push(worker.imageInspection);
     this.statuses.set(worker.current, status);
     this.metrics.podStatusChanged(previous, status);
     if (status.phase === 'Pending' || worker.startingSince === undefined) return;

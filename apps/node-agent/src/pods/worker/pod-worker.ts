@@ -1,7 +1,8 @@
-import { type PodStatus } from '#api';
+import { type PodCondition, type PodStatus } from '#api';
 import { type Clock, type DeepReadonly } from '#machinery';
 import { isPodTerminal, signalAnnotation } from '#pods';
 import { type Logger } from '#telemetry';
+import { type EnsuredImage } from '../../images/image-manager';
 import { type KubeletMetrics } from '../../instrumentation/kubelet-metrics';
 import { type ActivePod } from '../../node/node-pods';
 import { maxRetryMs, retryDelay } from '../../pod-model/back-off';
@@ -34,6 +35,10 @@ export class PodWorker implements ActivePod {
   replaced: Readonly<Record<string, string>> | undefined;
   /** When this agent saw a pod for the first time that it has to start, by the monotonic clock. */
   startingSince: number | undefined;
+  /** The image of the first container, if the pod asks for its inspection. */
+  firstImage: EnsuredImage | undefined;
+  /** The condition that `ImageInspector` has made. */
+  imageInspection: DeepReadonly<PodCondition> | undefined;
   private state = newPod;
   private readonly ending = new AbortController();
   private readonly finishListeners: (() => void)[] = [];

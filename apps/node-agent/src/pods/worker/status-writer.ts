@@ -2,6 +2,7 @@ import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { type PodCondition, type PodStatus, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { deepEqualSemantic } from '#controller';
+import { inspectedCondition } from '#images/pins';
 import { backoffMs, type Clock, type DeepReadonly, findCondition, hasReason, type Timer, withFields } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type PodObject, podText, uidOf } from '../../pod-model/pod-containers';
@@ -196,6 +197,7 @@ const resizeConditions = ['PodResizePending', 'PodResizeInProgress'];
 const owned = new Set([
   ...['PodReadyToStartContainers', 'Initialized', 'Ready', 'ContainersReady', 'PodScheduled'],
   'AllContainersRestarting',
+  inspectedCondition,
   ...resizeConditions,
 ]);
 
