@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { streamOptionsOf } from '#client';
 import { messageOfResponse, podUrl } from '#client/streams';
+import { labelValue } from '#compose';
 import { streamLines } from '#host';
 import { delay, errorMessage, formatTime, terminalLogLine, UserError } from '#machinery';
 import { checkServiceNames, type ReplicaPod, replicaPods } from '../state/replicas';
@@ -21,20 +22,24 @@ export interface LogsOptions {
 
 type LogQuery = Partial<Record<'follow' | 'previous', boolean>>;
 
+/** How many replicas have open requests. A log that awaits its turn takes only the buffers of its connection. */
+const OPEN_REPLICAS = 16;
 const LAST_LINES_MS = 2000;
 const NEW_CONTAINERS_POLL_MS = 1000;
 
 /** Writes the logs of the services to the reporter's `stdout`. With `follow`, also of later containers, until that stream fails. */
 export async function copyLogs(session: Session, named: readonly string[], options: LogsOptions): Promise<void> {
   const { objects, reporter } = session;
-  await checkServiceNames(session, named);
   const listStarted = async (): Promise<ReplicaPod[]> => (await replicaPods(objects, named)).filter(containerIdOf);
   let replicas = await listStarted();
+  // A service that has started needs no check, which would list the pods again.
+  const unseen = named.filter((name) => !replicas.some(({ service }) => service === labelValue(name)));
+  await checkServiceNames(session, unseen);
   const printer = new LogPrinter(session, options, replicas);
   let { tail } = options;
   let known = new Set<string | undefined>();
   try {
-    if (options.follow !== true) for (const replica of replicas) await printer.printWithCrash(replica, tail, known);
+    if (options.follow !== true) await printer.printInOrder(replicas, tail);
     while (options.follow === true && !printer.isStopped) {
       for (const replica of replicas.filter((one) => !known.has(containerIdOf(one))))
         printer.printWithCrash(replica, tail, known).catch((error) => reporter.sayProblem(errorMessage(error)));
@@ -102,28 +107,65 @@ export class LogPrinter {
     this.abort.abort();
   }
 
-  /** Starts with the container before the last restart, unless its ID is among `printed`. Nodes keep no older ones. */
-  async printWithCrash(replica: ReplicaPod, tail: number | undefined, printed: ReadonlySet<unknown>): Promise<void> {
-    const crashed = replica.pod.status?.containerStatuses?.[0]?.lastState?.terminated?.containerID;
-    if (crashed !== undefined && crashed !== containerIdOf(replica) && !printed.has(crashed)) {
-      let remaining = tail ?? Infinity;
-      if (remaining < Infinity) await this.read(replica, tail, { follow: false }, () => remaining--);
-      await this.print(replica, Math.max(0, remaining), { previous: true, follow: false }).catch((error: unknown) =>
-        this.session.reporter.sayProblem(`Warning: ${errorMessage(error)}`),
-      );
+  /** Prints one log after the other, up to the first failure. Requests them ahead, because each request takes three round trips. */
+  async printInOrder(replicas: readonly ReplicaPod[], tail: number | undefined): Promise<void> {
+    const open: Promise<void>[] = [];
+    for (const replica of replicas) {
+      if (open.length === OPEN_REPLICAS) await open.shift();
+      const printing = this.printWithCrash(replica, tail, new Set(), open.at(-1));
+      // Each log fails with its predecessor, so the error reaches the log that is awaited.
+      printing.catch(() => undefined);
+      open.push(printing);
     }
-    await this.print(replica, tail);
+    await open.at(-1);
   }
 
-  async print(replica: ReplicaPod, tail: number | undefined, overrides: LogQuery = {}): Promise<void> {
+  /**
+   * Starts with the container before the last restart, unless its ID is among `printed`. Nodes keep no older ones.
+   * @param turn nothing is printed before it resolves. If it rejects, so does this call
+   */
+  printWithCrash(
+    replica: ReplicaPod,
+    tail: number | undefined,
+    printed: ReadonlySet<unknown>,
+    turn?: Promise<void>,
+  ): Promise<void> {
+    const crashed = replica.pod.status?.containerStatuses?.[0]?.lastState?.terminated?.containerID;
+    const hasNewCrash = crashed !== undefined && crashed !== containerIdOf(replica) && !printed.has(crashed);
+    return this.print(replica, tail, {}, hasNewCrash ? this.printCrash(replica, tail, turn) : turn);
+  }
+
+  private async printCrash(replica: ReplicaPod, tail: number | undefined, turn?: Promise<void>): Promise<void> {
+    let remaining = tail ?? Infinity;
+    if (remaining < Infinity) {
+      await this.read(replica, tail, { follow: false }, () => remaining--).catch(async (error: unknown) => {
+        await turn;
+        throw error;
+      });
+    }
+    try {
+      await this.print(replica, Math.max(0, remaining), { previous: true, follow: false }, turn);
+    } catch (error) {
+      await turn;
+      this.session.reporter.sayProblem(`Warning: ${errorMessage(error)}`);
+    }
+  }
+
+  async print(
+    replica: ReplicaPod,
+    tail: number | undefined,
+    overrides: LogQuery = {},
+    turn?: Promise<void>,
+  ): Promise<void> {
     const { stdout } = this.session.reporter;
     const prefix = this.options.logPrefix ? `${replicaName(replica).padEnd(this.prefixWidth)}  | ` : '';
     // A file or a pipe gets the log as it is.
     const isTerminal = 'isTTY' in stdout && stdout.isTTY === true;
-    await this.read(replica, tail, overrides, async (line) => {
+    const write = async (line: string): Promise<void> => {
       const shown = isTerminal ? terminalLogLine(line) : line;
       if (!stdout.write(`${prefix}${shown}\n`)) await once(stdout, 'drain', { signal: this.abort.signal });
-    });
+    };
+    await this.read(replica, tail, overrides, write, turn);
   }
 
   private async read(
@@ -131,19 +173,30 @@ export class LogPrinter {
     tail: number | undefined,
     overrides: LogQuery,
     use: (line: string) => unknown,
+    turn?: Promise<void>,
   ) {
-    const { signal } = this.abort;
-    const { access } = this.session.cluster;
+    const opening = this.open(this.urlOf(replica, tail, overrides));
+    // A failed request is reported in its turn, after the logs before it.
+    opening.catch(() => undefined);
+    await turn;
     try {
-      const { get } = access.server.startsWith('https:') ? https : http;
-      const request = get(this.urlOf(replica, tail, overrides), { ...(await streamOptionsOf(access)), signal });
-      const [response] = (await once(request, 'response')) as [IncomingMessage];
-      if (response.statusCode !== 200) throw new Error(messageOfResponse(await text(response)));
+      const response = await opening;
+      // A stream that has failed while it waited emits no more events.
+      if (response.destroyed) throw response.errored ?? new Error('the connection was closed');
       for await (const line of streamLines(response)) await use(line);
     } catch (error) {
       if (!this.isStopped)
         throw new UserError(`cannot read the log of ${replicaName(replica)}: ${errorMessage(error)}`);
     }
+  }
+
+  private async open(url: URL): Promise<IncomingMessage> {
+    const { access } = this.session.cluster;
+    const { get } = access.server.startsWith('https:') ? https : http;
+    const request = get(url, { ...(await streamOptionsOf(access)), signal: this.abort.signal });
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    if (response.statusCode !== 200) throw new Error(messageOfResponse(await text(response)));
+    return response;
   }
 
   private urlOf({ pod }: ReplicaPod, tail: number | undefined, overrides: LogQuery): URL {
