@@ -1,3 +1,3 @@
 /** `nestor why`: asks a cluster about everything, some objects, a URL or a connection; see ../README.md. */
-export { Inquiry, mergeRelevantProblems, type Report } from './src/inquiry';
+export { Inquiry, inquiryConnections, mergeRelevantProblems, type Report } from './src/inquiry';
 export { objectNames, TargetResolver } from './src/targets';

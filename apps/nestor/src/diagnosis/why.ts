@@ -1,11 +1,11 @@
 import { type Command } from 'commander';
-import { createHttpClient } from '#client';
+import { createKubeconfigClient } from '#client';
 import { type AdministratorOptions } from '#cluster';
 import { formatProblems, formatRef, type Reader, type Unread } from '#diagnosis';
 import { readClusterProblems } from '#diagnosis/gather';
-import { Inquiry, objectNames, type Report } from '#diagnosis/why';
+import { Inquiry, inquiryConnections, objectNames, type Report } from '#diagnosis/why';
 import { inspectorFor } from '#inspection';
-import { countOf, groupBy, hasReason, systemClock, terminalText, UserError } from '#machinery';
+import { countOf, groupBy, hasReason, terminalText, UserError } from '#machinery';
 import { alignColumns, type OutputOptions, printJson } from '#terminal';
 import { callerAccess } from '../options/caller';
 import { readerOfAccess } from '../options/reader';
@@ -29,7 +29,7 @@ export function why(words: readonly string[], options: WhyOptions, command: Comm
     const ask = questionOf(words, options);
     const isChosen = ['dataDir', 'name'].some((option) => command.getOptionValueSource(option) === 'cli');
     const access = await callerAccess(options, isChosen);
-    const client = createHttpClient({ ...access, clock: systemClock, random: Math.random, userAgent: 'nestor-why' });
+    const client = createKubeconfigClient(access, { userAgent: 'nestor-why', connections: inquiryConnections });
     const { allNamespaces } = options;
     const scope = {
       namespace: allNamespaces ? undefined : options.namespace,

@@ -26,6 +26,8 @@ export interface GatherOptions {
   readonly fallbackNamespaces?: readonly string[];
   /** Chooses the namespace whose logs matter most, once the objects are known. */
   readonly focus?: (snapshot: Snapshot) => string | undefined;
+  /** Default 8. The client needs as many connections. */
+  readonly parallelReads?: number;
   /** Milliseconds since the epoch. */
   readonly now: number;
 }
@@ -42,7 +44,6 @@ const sharedKinds = new Set(['Service', 'Gateway', 'NetworkPolicy']);
 const fieldSelectors: Readonly<Record<string, string>> = { Secret: 'type!=helm.sh/release.v1' };
 const podResource: NeededResource = { kind: 'Pod', apiVersion: 'v1', plural: 'pods', namespaced: true };
 const pageSize = 1000;
-const parallelReads = 8;
 const logQuery = { tailLines: 30, limitBytes: 32_768, timestamps: 'true' };
 /** An inspection in an access log: a GET, or a TLS handshake with a port for plain HTTP. */
 const ownRequest = new RegExp(String.raw`"${inspectorAgent}"|^127\.0\.0\.1 .*"\\x16\\x03`);
@@ -53,7 +54,7 @@ const timestamp = /^\d{4}-\d\d-\d\dT\S+(?: |$)/;
  * @throws ApiError if the credentials are rejected, or if listing pods fails for another reason than RBAC
  */
 export async function gather(client: Client, options: GatherOptions): Promise<Gathered> {
-  const reader = new SnapshotReader(client);
+  const reader = new SnapshotReader(client, options.parallelReads);
   await Promise.all(neededResources.map((resource) => reader.readResource(resource, options)));
   const { objects, listed, certificates, unread } = reader;
   const snapshot = { objects, listed, certificates, now: options.now };
@@ -86,9 +87,14 @@ export class SnapshotReader {
   readonly listed: ListScope[] = [];
   readonly certificates: TlsCertificate[] = [];
   readonly unread: Unread[] = [];
-  private readonly slots = new Semaphore(parallelReads);
+  private readonly slots: Semaphore;
 
-  constructor(private readonly client: Client) {}
+  constructor(
+    private readonly client: Client,
+    parallelReads = 8,
+  ) {
+    this.slots = new Semaphore(parallelReads);
+  }
 
   async readResource(resource: NeededResource, { namespaces, fallbackNamespaces = [] }: GatherOptions): Promise<void> {
     const isOwnScope = !resource.namespaced || namespaces === undefined;

@@ -59,6 +59,9 @@ export interface Sources {
   readonly clusterProblems?: Promise<ReadProblems>;
 }
 
+/** How many connections the client of an inquiry needs to read all kinds in two round trips. */
+export const inquiryConnections = 20;
+
 const podOwners = new Set(['Pod', 'Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet', 'Job', 'CronJob']);
 
 /** The four questions of `nestor why`, asked with the rights of a client. */
@@ -148,6 +151,7 @@ export class Inquiry {
     const snapshot = await gather(this.client, {
       namespaces,
       focus,
+      parallelReads: inquiryConnections,
       fallbackNamespaces: [this.scope.home],
       now: Date.now(),
     });
