@@ -28,4 +28,5 @@ export { locateFiles, projectNameOf, type ProjectOptions } from './src/load/loca
 export { overrideService } from './src/load/service-flags';
 export { suggestion } from './src/load/shapes';
 export { ComposeError, type Position, positionOf, throwAll, type Warn } from './src/problems';
+export { asUserError, groupWarnings } from './src/report-problems';
 export { dependenciesOf, isReplicated, networkOwnerOf, networksOf, type Project } from './src/project';

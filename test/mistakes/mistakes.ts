@@ -127,7 +127,7 @@ export const mistakes: Readonly<Record<string, Mistake>> = {
   // A service starts although the migration that it depends on has failed.
   'dependency-not-awaited': {
     capability: 'Compose',
-    file: 'libs/compose/engine/src/control/start-services.ts',
+    file: 'libs/compose/engine/src/control/start-order.ts',
     right: "service_completed_successfully: ({ phase }) => phase === 'completed'",
     wrong: 'service_completed_successfully: ({ hasStarted }) => hasStarted',
     suite: 'test/engine/compose/commands.spec.ts',

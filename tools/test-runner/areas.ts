@@ -131,8 +131,8 @@ export const AREAS: Readonly<Record<string, Area>> = {
     suites: ['engine/runtime/', 'e2e/own-images', 'e2e/uploads/', 'server/images', 'server/teams/'],
   },
   Compose: {
-    sources: ['libs/compose/'],
-    suites: ['engine/compose/', 'e2e/upgrade/archives', 'server/teams/', 'server/growth/'],
+    sources: ['libs/compose/', 'apps/release-controller/'],
+    suites: ['engine/compose/', 'server/releases/', 'e2e/upgrade/archives', 'server/teams/', 'server/growth/'],
   },
   diagnosis: {
     sources: ['libs/diagnosis/', 'libs/inspection/', 'libs/support-bundle/'],

@@ -16,22 +16,17 @@ export function completeAdvice(message: string, options: ClusterOptions): string
     .replaceAll(/\bkubectl(?= -n )|(?<=^ +step: .*: )kubectl\b/gm, (command) => command + cluster);
 }
 
-const afterInterruption = {
-  controller: 'A release that has begun goes on. The same command follows it again, and nestor compose cancel ends it.',
-  command: 'Updated services keep running, and no release has them until you run the command again.',
-};
+let interruptionAdvice: string | undefined;
 
-/** Returns a function for `Session.onRelease`. After its first call, a signal that ends the command prints what becomes of the release. */
-export function adviseOnInterruption(options: ClusterOptions): (executor: keyof typeof afterInterruption) => void {
-  let advice: string | undefined;
-  const report = (signal: NodeJS.Signals): void => {
-    console.error(`\nInterrupted. ${completeAdvice(advice ?? '', options)}`);
-    if (process.listenerCount(signal) === 0) process.kill(process.pid, signal);
-  };
-  return (executor) => {
-    if (advice === undefined) process.once('SIGINT', report).once('SIGTERM', report);
-    advice = afterInterruption[executor];
-  };
+/** Prints `advice` if a signal ends the command. It replaces the advice of an earlier call. */
+export function adviseOnInterruption(advice: string, options: ClusterOptions): void {
+  if (interruptionAdvice === undefined) process.once('SIGINT', reportInterruption).once('SIGTERM', reportInterruption);
+  interruptionAdvice = completeAdvice(advice, options);
+}
+
+function reportInterruption(signal: NodeJS.Signals): void {
+  console.error(`\nInterrupted. ${interruptionAdvice}`);
+  if (process.listenerCount(signal) === 0) process.kill(process.pid, signal);
 }
 
 /** What to do when RBAC has refused a request. Unlike kubectl, a project does not take the namespace of the context. */

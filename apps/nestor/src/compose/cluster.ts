@@ -61,7 +61,7 @@ export function withSession<T>(
 ): Promise<T> {
   return withCluster(options, (cluster) => {
     const objects = new ProjectObjects(cluster.client, systemClock, name, namespaceOf(name, options), files);
-    const onRelease = adviseOnInterruption(options);
+    const onRelease = (advice: string): void => adviseOnInterruption(advice, options);
     return use({
       cluster,
       objects,

@@ -1,5 +1,5 @@
 // The commands that start containers: `up`, `run`, `watch` and `import-volumes`.
-import { findUnreadableFiles, loadProject, type Project, type ProjectOptions } from '#compose';
+import { asUserError, findUnreadableFiles, loadProject, type Project, type ProjectOptions } from '#compose';
 import * as engine from '#compose/engine';
 import { errorMessage } from '#machinery';
 import { type PlanFlags } from '#plans';
@@ -8,7 +8,7 @@ import { type OutputOptions, printJson, reserveStandardOutput } from '#terminal'
 import { completeAdvice } from './advice';
 import { withSession } from './cluster';
 import { exitWith, runAttached, type TerminalOptions, usesTerminal, withoutSeparator } from './exec';
-import { type ClusterOptions, asUserError, projectOptionsOf, withProjectErrors } from './options';
+import { type ClusterOptions, projectOptionsOf, withProjectErrors } from './options';
 import { formatReplicas } from './ps';
 
 /** Seconds that `run` and `watch` wait for services. */

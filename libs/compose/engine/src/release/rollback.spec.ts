@@ -4,7 +4,9 @@ import { restart } from '../control/lifecycle';
 import { ServiceStarter } from '../control/start-services';
 import { Shop } from '../engine.fixture';
 import { createRecord, deleteRecords, listRecords, readRecord } from '../state/records';
+import { listReleases } from './list-releases';
 import { rollback, type RollbackOptions } from './rollback';
+import { setVariable } from './set-variable';
 
 const server = (image: string, keys = {}) => ({ image, restart: 'always', ...keys });
 const version = (number: number, others = {}) => ({
@@ -42,7 +44,9 @@ it('records nothing on the local cluster', async () => {
 it('restores images and variables, replaces only what differs, and lets up continue from there', async () => {
   for (const number of [1, 2, 3, 4]) await shop.up(version(number));
   expect(await shop.replacedBy(() => back({ release: 1, dryRun: true }))).toEqual([]);
-  expect(shop.lines.join('\n')).toContain('\n  web is replaced with web:1, and is unavailable meanwhile\n');
+  expect(shop.lines.join('\n')).toContain(
+    '\n  web is replaced with web:1 instead of web:4, and is unavailable meanwhile\n    changed variable: KEY\n',
+  );
   expect(await shop.replacedBy(() => back({ release: 1 }))).toEqual(['web']);
   const secret = container('web').env![0]!.valueFrom!.secretKeyRef!.name;
   expect(shop.api.get(resources.secrets, `shop/${secret}`)?.data).toEqual({ KEY: btoa('sesame1') });
@@ -72,12 +76,42 @@ it('brings back removed services, removes added ones, and needs but never change
 it('records the whole project after an up of one service, as failed while another is broken', async () => {
   await shop.up(version(1));
   await shop.up(version(2), { named: ['web'] });
-  await expect(shop.up(broken())).rejects.toThrow('ErrImagePull');
-  expect(shop.lines.at(-1)).toContain('nestor compose rollback');
+  await expect(shop.up(broken(), { rollback: false })).rejects.toThrow(/ErrImagePull[^]*nestor compose rollback 2/);
   await shop.up(version(2, { db: server('db:2') }), { named: ['db'] });
   await back();
   expect([container('db').image, container('web').image]).toEqual(['db:1', 'web:2']);
   expect((await history()).slice(2)).toEqual(['3 failed up', '4 failed up db', '5 deployed rollback 2']);
+});
+
+it('returns by itself after a failure, runs no old Job for that, and goes back no further on a rollback', async () => {
+  const migrate = (number: number) => ({ migrate: { image: `migrate:${number}`, restart: 'no' } });
+  for (const number of [1, 2]) await shop.up(version(number, migrate(number)));
+  const failing = version(3, { ...migrate(3), web: server('missing'), added: server('added:1') });
+  await expect(shop.up(failing)).rejects.toThrow(/ErrImagePull[^]*Release 2 serves now/);
+  expect(container('web').image).toBe('web:2');
+  expect(await shop.list('Deployment')).toEqual(['deployment/db', 'deployment/web']);
+  expect(shop.api.get(resources.jobs, 'shop/migrate')?.spec?.template.spec?.containers[0]?.image).toBe('migrate:3');
+  expect((await listReleases(shop.session().objects)).map(({ isCurrent }) => isCurrent)).toEqual([false, true, false]);
+  expect(await shop.replacedBy(back)).toEqual([]);
+});
+
+it('leaves a failed service whose failure_action is pause', async () => {
+  await shop.up(version(1));
+  const web = server('missing', { deploy: { update_config: { failure_action: 'pause' } } });
+  await expect(shop.up(version(1, { web }))).rejects.toThrow('nestor compose rollback 1');
+  expect(container('web').image).toBe('missing');
+});
+
+it('changes one variable as a release, and says when up undoes that', async () => {
+  await shop.up(version(1));
+  const change = () => setVariable(shop.session(), { service: 'web', name: 'KEY', value: 'other', waitTimeout: 60 });
+  expect(await shop.replacedBy(change)).toEqual(['web']);
+  const secret = container('web').env![0]!.valueFrom!.secretKeyRef!.name;
+  expect(shop.api.get(resources.secrets, `shop/${secret}`)?.data).toEqual({ KEY: btoa('other') });
+  expect(await shop.replacedBy(change)).toEqual([]);
+  expect(await shop.replacedBy(() => shop.up(version(1)))).toEqual(['web']);
+  expect(shop.lines.join('\n')).toContain('this undoes the change of KEY');
+  expect(await history()).toEqual(['1 deployed up', '2 deployed set web KEY', '3 deployed up']);
 });
 
 it('returns to the newest release after an up that was interrupted', async () => {
@@ -91,8 +125,7 @@ it('repeats a failed rollback instead of returning to the release that it was le
   for (const number of [1, 2]) await shop.up(version(number));
   const session = shop.session();
   jest.spyOn(session.objects, 'remove').mockResolvedValueOnce().mockRejectedValueOnce(new Error('refused'));
-  await expect(rollback(session, { waitTimeout: 60 })).rejects.toThrow('refused');
-  expect(shop.lines.at(-1)).toContain('nestor compose rollback 1 --no-jobs');
+  await expect(rollback(session, { waitTimeout: 60 })).rejects.toThrow(/refused[^]*Release 2 serves now/);
   await back({ jobs: false });
   expect((await history()).slice(2)).toEqual(['3 failed rollback 1', '4 deployed rollback 1']);
 });

@@ -54,7 +54,11 @@ export class ReleaseFailure extends UserError {
 /** Resolves when the release has succeeded. Rejects with `ReleaseFailure` if it has ended otherwise. */
 export async function submitRelease(session: Session, submission: Submission): Promise<ReleaseOutcome> {
   const release = submission.releases && (await findOrCreate(session, submission, submission.releases));
-  session.onRelease?.(release === undefined ? 'command' : 'controller');
+  session.onRelease?.(
+    release === undefined
+      ? 'Updated services keep running, and no release has them until you run the command again.'
+      : 'A release that has begun goes on. The same command follows it again, and nestor compose cancel ends it.',
+  );
   const status = await (release === undefined ? carryOutHere(session, submission) : followRelease(session, release));
   const { phase = 'Failed', number, returnedTo, failedServices, snapshots } = status;
   const outcome = { phase, number, returnedTo, failedServices, snapshots };

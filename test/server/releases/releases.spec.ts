@@ -1,0 +1,132 @@
+/** @needs root nats busybox */
+import { eventually } from '../../tools/eventually';
+import { onlyInLongRun } from '../../tools/run-settings';
+import { START_MS } from '../servers-lab';
+import { ShopLab, web, withMigration } from './shop-lab';
+
+jest.setTimeout(2 * START_MS);
+
+describe('releases on a server', () => {
+  let lab: ShopLab;
+  const untilReleased = (name: string) => `until [ -e /data/${name} ]; do sleep 0.1; done`;
+  const inDb = (command: string) => lab.compose('ann', `exec -T db ${command}`);
+  const listReleases = async () =>
+    JSON.parse(await lab.compose('ann', 'releases --format json')) as { isCurrent: boolean }[];
+  const findCurrent = async () => (await listReleases()).filter(({ isCurrent }) => isCurrent);
+
+  beforeAll(async () => {
+    lab = await ShopLab.create();
+  });
+  afterAll(() => lab?.servers.destroy());
+
+  it('goes on without the laptop and its controller, runs the migration once, and lets a second release wait', async () => {
+    const first = withMigration('one', untilReleased('one'));
+    const interrupted = lab.start('ann', 'up', first);
+    await interrupted.printed(/Service migrate is running/);
+    await interrupted.stop('SIGINT');
+    expect(interrupted.output).toContain('goes on');
+    const again = lab.start('ann', 'up', first);
+    await again.printed(/Following release 1 of ann/);
+    const second = lab.start('bob', 'up -o json', withMigration('two'));
+    await second.printed(/Waiting for release 1 of ann/);
+    await lab.killControllers();
+    await inDb('touch /data/one');
+    expect([await again.exitCode, again.output]).toEqual([0, expect.stringContaining('Release 1 deployed')]);
+    expect([await second.exitCode, second.output]).toEqual([0, expect.any(String)]);
+    expect(JSON.parse(second.stdout)).toMatchObject({
+      release: { phase: 'Deployed', number: 2 },
+      domains: ['www.example.com'],
+    });
+    await lab.expectServed('two');
+    expect(await inDb('cat /data/log')).toBe('one\ntwo\n');
+    expect(await lab.as('ann', 'kubectl get releases')).toMatch(/shop +2 +Deployed +up +\S+:bob/);
+  });
+
+  it('returns from a version that crashes, and shows its last words', async () => {
+    const services = withMigration('three');
+    services.web.command = ['sh', '-c', 'echo no database; exit 1'];
+    const plan = await lab.compose('ann', 'up --dry-run', services);
+    expect(plan).toMatch(/web is replaced with app \(\w+\), and keeps serving meanwhile\n +changed variable: TEXT\n/);
+    expect(plan).not.toContain('three');
+    const visitor = lab.startVisitor();
+    await expect(lab.compose('ann', 'up', services)).rejects.toThrow(
+      /keeps exiting[^]*no database[^]*Release 2 serves now/,
+    );
+    await visitor.stop();
+    expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['two']));
+    expect(await findCurrent()).toMatchObject([{ number: 2 }]);
+    expect(await inDb('cat /data/log')).toBe('one\ntwo\nthree\n');
+  });
+
+  it('takes the author from the gateway, keeps the spec, and stops the release of a removed user', async () => {
+    const forged = `{apiVersion: compose.nestor.dev/v1alpha1, kind: Release, metadata: {name: forged},
+      spec: {project: other, command: up, contentDigest: "", author: {username: admin, groups: [system:masters]}}}`;
+    const author = await lab.as(
+      'bob',
+      `echo '${forged}' | kubectl create -f - --dry-run=server -o jsonpath={.spec.author}`,
+    );
+    expect(author).toMatch(/"username":"\S+:bob"/);
+    expect(author).not.toContain('masters');
+
+    const release = lab.start('bob', 'up', withMigration('four', untilReleased('four')));
+    await release.printed(/Service migrate is running/);
+    const name = (await listReleases()).at(-1) as unknown as { name: string };
+    const edit = `kubectl patch release ${name.name} --type merge -p '{"spec":{"contentDigest":"0"}}'`;
+    await expect(lab.as('ann', edit)).rejects.toThrow('cannot change');
+    await lab.onServer('nestor user remove bob');
+    const status = () =>
+      lab.as('ann', `kubectl get release ${name.name} -o jsonpath='{.status.phase} {.status.failure}'`);
+    await eventually(async () => expect(await status()).toMatch(/^Failed .*bob has been removed/));
+    await lab.expectServed('two');
+  });
+
+  it('replaces a migration that hangs, and cancels a release', async () => {
+    const hanging = lab.start('ann', 'up', withMigration('five', untilReleased('five')));
+    await hanging.printed(/Service migrate is running/);
+    const successor = lab.start('ann', 'up --replace', withMigration('six', untilReleased('six')));
+    await successor.printed(/Service migrate is running/);
+    expect([await hanging.exitCode, hanging.output]).toEqual([1, expect.stringContaining('It was replaced by')]);
+    expect(await lab.compose('ann', 'cancel')).toMatch(/Service migrate stopped[^]*Release 2 serves now/);
+    expect(await successor.exitCode).toBe(1);
+    expect(await inDb('cat /data/log')).toBe('one\ntwo\nthree\n');
+  });
+
+  onlyInLongRun(() => {
+    it('fails no request while a service gets another port, and then another name', async () => {
+      await lab.compose('ann', 'up', { web: web('before') });
+      await lab.expectServed('before');
+      const visitor = lab.startVisitor();
+      await lab.compose('ann', 'up', { web: web('port', 9090) });
+      await lab.expectServed('port');
+      await lab.compose('ann', 'up', { site: web('name', 9090) });
+      await lab.expectServed('name');
+      await eventually(() => expect(visitor.output).toContain('name'));
+      await visitor.stop();
+      expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['before', 'port', 'name']));
+    });
+  });
+
+  it("gives an image's VOLUME a claim, takes its HEALTHCHECK, and creates no Release for an unchanged project", async () => {
+    await lab.upload('cache', { Volumes: { '/data': {} }, Healthcheck: { Test: ['CMD', 'true'], Interval: 1e9 } });
+    const cache = (SIZE: string) => ({
+      cache: {
+        image: 'cache',
+        restart: 'always',
+        stop_grace_period: '1s',
+        command: ['sleep', '9999'],
+        environment: { SIZE },
+      },
+    });
+    const output = await lab.compose('ann', 'up', cache('1'));
+    expect(output).toContain('(healthy)');
+    expect(output).not.toContain('Warning');
+    await lab.compose('ann', 'exec -T cache cp /version /data/kept');
+    await lab.compose('ann', 'up', cache('2'));
+    expect(await lab.compose('ann', 'exec -T cache cat /data/kept')).toBe('cache');
+    const before = await lab.as('ann', 'kubectl get releases -o name');
+    expect(await lab.compose('ann', 'up', cache('2'))).toContain('Service cache unchanged');
+    expect(await lab.as('ann', 'kubectl get releases -o name')).toBe(before);
+    await lab.compose('ann', 'down');
+    expect(await lab.as('ann', 'kubectl get releases,deployments -o name')).toBe('');
+  });
+});
