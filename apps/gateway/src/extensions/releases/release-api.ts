@@ -1,7 +1,7 @@
 import { Inject, Injectable, Optional } from '@nestjs/common';
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type Release, releaseControllerName, releases } from '#compose/releases';
+import { isFinished, type Release, releaseControllerName, releases } from '#compose/releases';
 import { type UserInfo } from '#kinds';
 import { type Clock, forbidden, ignoring, isObject, pollUntil, serviceUnavailable } from '#machinery';
 import { type ApiRequest } from '../../core/request/api-request';
@@ -55,8 +55,10 @@ export class ReleaseApi {
     const served = this.findServed();
     if (served === undefined) throw serviceUnavailable('this gateway does not serve releases yet');
     const stored = served.cache.get(served.key(namespace, name)) ?? (await this.reader.find(served, namespace, name));
-    const { metadata, spec } = (stored?.object ?? {}) as Partial<Release>;
+    const { metadata, spec, status } = (stored?.object ?? {}) as Partial<Release>;
     if (metadata?.uid !== uid || spec?.author === undefined) throw refuse('it has been deleted');
+    const isForContent = info.resource === 'secrets' && info.namespace === namespace && info.name === name;
+    if (isFinished({ status }) && !isForContent) throw refuse('it has finished');
     const { username, groups, uid: userUid } = spec.author;
     if (await this.isRemovedAccount(username, userUid)) throw refuse(`its author ${username} has been removed`);
     return { name: username, groups, ...(userUid !== undefined && { uid: userUid }) };

@@ -1,7 +1,7 @@
 import { resources } from '#api';
 import { directoryLabel, labelValue, projectLabel } from '#compose';
 import { describeRelease } from '#compose/releases';
-import { ignoring } from '#machinery';
+import { ignoring, UserError } from '#machinery';
 import { type Deletion, type Plan, type PlanFlags, runPlan } from '#plans';
 import { isPodTerminal } from '#pods';
 import { findDataAtRisk } from '../state/container-data';
@@ -14,6 +14,7 @@ import {
   deleteReleaseObjects,
   listReleaseObjects,
   listUnfinishedReleases,
+  type LiveRelease,
   requestCancel,
 } from '../state/release-objects';
 import { checkServiceNames } from '../state/replicas';
@@ -37,6 +38,8 @@ export interface DownOptions extends PlanFlags {
 }
 
 interface DownFacts {
+  /** The releases that run or wait. They would bring the services back. */
+  readonly unfinished: readonly LiveRelease[];
   readonly owned: readonly LiveObject[];
   readonly removable: readonly LiveObject[];
   /** The workloads that are not removed. */
@@ -55,7 +58,8 @@ export function down(session: Session, named: readonly string[], options: DownOp
     collect: () => collectDown(session, named, options),
     plan: (facts) => planDown(session.objects.project, facts),
     apply: async (_, facts) => {
-      if (!(await cancelReleases(session))) return applyDown(session, named, facts, options);
+      if (facts.unfinished.length === 0) return applyDown(session, named, facts, options);
+      await cancelReleases(session, facts.unfinished);
       // The releases may have added services. Only the volumes of the plan are deleted.
       const { selected, doomed } = facts;
       return applyDown(session, named, { ...(await collectDown(session, named, options)), selected, doomed }, options);
@@ -69,11 +73,7 @@ function hasServers({ cluster }: Session): boolean {
   return cluster.local?.isServer !== false;
 }
 
-/** A release that went on would bring the services back. Resolves with whether there was one. */
-async function cancelReleases(session: Session): Promise<boolean> {
-  const { objects, reporter } = session;
-  const unfinished = hasServers(session) ? await listUnfinishedReleases(objects) : [];
-  if (unfinished.length === 0) return false;
+async function cancelReleases({ objects, reporter }: Session, unfinished: readonly LiveRelease[]): Promise<void> {
   for (const release of unfinished.toReversed()) {
     reporter.say(reporter.escape(`Cancelling ${describeRelease(release)}`));
     await requestCancel(objects, release, 'keep');
@@ -81,13 +81,19 @@ async function cancelReleases(session: Session): Promise<boolean> {
   await objects.waitUntil(`release/${unfinished[0]?.metadata?.name}`, 'cancelled', async () =>
     (await listUnfinishedReleases(objects)).every(({ spec }) => spec.cancel === undefined),
   );
-  return true;
 }
 
 async function collectDown(session: Session, named: readonly string[], options: DownOptions): Promise<DownFacts> {
   const { objects, project } = session;
   const removesOrphans = options.removeOrphans === true || objects.files === undefined;
-  const owned = await objects.owned();
+  const [owned, unfinished] = await Promise.all([
+    objects.owned(),
+    hasServers(session) ? listUnfinishedReleases(objects) : [],
+  ]);
+  if (named.length > 0 && unfinished[0] !== undefined)
+    throw new UserError(
+      `${describeRelease(unfinished[0])} is under way; wait for it, or end it with nestor compose cancel`,
+    );
   await checkServiceNames(session, named);
   checkWholePods(owned, named);
   const removable = selectRemovable({ objects, project, named, removesOrphans }, owned);
@@ -104,7 +110,7 @@ async function collectDown(session: Session, named: readonly string[], options: 
   const claims = options.volumes === true ? await withoutUsedClaims(session, selected, staying) : [];
   const deletions = await describeClaimDeletions(session, claims);
   const doomed = new Map(claims.map((claim, index) => [claim, deletions[index]!]));
-  return { owned, removable, staying, inContainers, selected, doomed };
+  return { unfinished, owned, removable, staying, inContainers, selected, doomed };
 }
 
 /** The project's own pods do not count, because they go with their workloads. */
@@ -118,7 +124,7 @@ async function withoutUsedClaims(
   return claims.filter((claim) => ![...staying, ...foreign].some((user) => uses(user, claim)));
 }
 
-function planDown(project: string, { removable, inContainers, selected, doomed }: DownFacts): Plan {
+function planDown(project: string, { unfinished, removable, inContainers, selected, doomed }: DownFacts): Plan {
   const workloads = removable.filter(isWorkload);
   const deletes = [
     ...inContainers.map(([service, paths]) => ({
@@ -129,7 +135,10 @@ function planDown(project: string, { removable, inContainers, selected, doomed }
   const services = workloads.length === 0 ? 'no service' : `the services ${formatServices(workloads)}`;
   return {
     kind: 'down',
-    lines: [`This removes ${services} of ${project}. With its last service, a project loses its releases.`],
+    lines: [
+      `This removes ${services} of ${project}. With its last service, a project loses its releases.`,
+      ...unfinished.map((release) => `It first cancels ${describeRelease(release)}.`),
+    ],
     deletes,
     keeps: selected.filter((claim) => !doomed.has(claim)).map(({ metadata }) => `the volume ${metadata?.name}`),
     // The digest changes when somebody deploys the service again.

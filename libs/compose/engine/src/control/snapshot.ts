@@ -1,5 +1,5 @@
 // A release records the cluster's objects instead of the plan, so that it is complete after an `up` of only some services or files.
-import { type Deployment, type Job, type PodTemplateSpec, resources, type Secret, type Service } from '#api';
+import { type Deployment, type Job, resources, type Secret, type Service } from '#api';
 import { digestOf, type Manifest, objectId } from '#compose';
 import { readPins, taggedName } from '#images/pins';
 import { compareText, jsonEquals } from '#machinery';
@@ -40,7 +40,7 @@ export function haveSamePods(first: LiveWorkload, second: LiveWorkload): boolean
   const [a, b] = [first, second].map((workload) => {
     const plain = structuredClone(workload) as Deployment & LiveWorkload;
     const digests: (string | undefined)[] = [];
-    for (const container of containersOf(plain.spec?.template as PodTemplateSpec)) {
+    for (const container of containersOf(plain.spec?.template)) {
       const { name, digest } = splitDigest(container.image ?? '');
       digests.push(digest);
       container.image = taggedName(name) ?? name;

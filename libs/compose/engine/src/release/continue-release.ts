@@ -1,7 +1,7 @@
 // What the release controller calls.
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type Release, type ReleaseStatus } from '#compose/releases';
+import { type Release } from '#compose/releases';
 import {
   ApiError,
   asError,
@@ -38,12 +38,13 @@ export interface ControllerAccess {
 export async function continueRelease(release: Stored<Release>, access: ControllerAccess): Promise<void> {
   const { client, clock, signal } = access;
   const { metadata, spec } = release;
-  const journal = new Journal(release.status as ReleaseStatus | undefined, access.writeStatus);
+  const journal = new Journal(release.status, access.writeStatus);
   let waitMs = 0;
   const isTemporary = (error: unknown): boolean => {
     if (signal.aborted) return true;
     const { rollout, returning = rollout } = journal.status;
-    const isOverdue = clock.now() - Date.parse(returning?.startedAt ?? '') > waitMs + RETRY_LIMIT_MS;
+    const isOverdue =
+      clock.now() - Date.parse(returning?.startedAt ?? spec.submittedAt ?? '') > waitMs + RETRY_LIMIT_MS;
     return !isOverdue && error instanceof ApiError && (error.code >= 500 || error.code === 429 || error.code === 409);
   };
   const content = await readContent(release, access).catch((error: unknown) => {

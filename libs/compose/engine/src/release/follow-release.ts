@@ -33,7 +33,7 @@ export async function followRelease(
   try {
     for (;;) {
       const release = await readPatiently({ objects }, first, sayOnce);
-      const status = (release.status ?? {}) as ReleaseStatus;
+      const status: ReleaseStatus = release.status ?? {};
       for (const { text, isWarning } of status.log?.slice(reported) ?? []) {
         line.end();
         if (isWarning) reporter.warn(undefined, text);

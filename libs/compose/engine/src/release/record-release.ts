@@ -20,7 +20,7 @@ export type RecordFacts = Omit<ReleaseRecord, 'number' | 'time' | 'images' | 'di
   Pick<RecordContent, 'dependencies'>;
 
 /**
- * A second call with the same `id` only completes the first.
+ * A second call with the same `id` finds the record of the first.
  * @param earlier all records
  * @returns undefined if the project has no services
  */
@@ -34,15 +34,16 @@ export async function addRecord(
   const workloads = manifests.filter((one) => isWorkload(one) && servicesIn(one).length > 0);
   if (workloads.length === 0) return undefined;
   const begun = earlier.find(({ id }) => id !== undefined && id === facts.id);
-  const record = begun ?? {
+  if (begun !== undefined) return begun;
+  const record = {
     ...facts,
     number: nextNumber(earlier),
     time: formatTime(objects.clock.now()),
     images: formatServiceImages(workloads),
     digest: snapshot.digest,
   };
-  await createRecord(objects, record, { manifests, dependencies }, begun !== undefined);
-  await pruneRecords(objects, begun ? earlier : [...earlier, record]);
+  await createRecord(objects, record, { manifests, dependencies });
+  await pruneRecords(objects, [...earlier, record]);
   return record;
 }
 

@@ -1,3 +1,4 @@
+import { isFinished } from '#compose/releases';
 import { listPins } from '#images/pins';
 import { UserError } from '#machinery';
 import { type PlanFlags, runPlan } from '#plans';
@@ -5,7 +6,7 @@ import { servicesIn } from '../control/removal';
 import { takeSnapshot } from '../control/snapshot';
 import { isWorkload, serviceOf } from '../state/project-objects';
 import { listRecords, readRecord, type ReleaseRecord } from '../state/records';
-import { findReleaseObjects, listReleaseObjects } from '../state/release-objects';
+import { findReleaseObjects, listReleaseObjects, type LiveRelease } from '../state/release-objects';
 import { type LiveWorkload } from '../state/service-state';
 import { planDialog, type Session } from '../state/session';
 import { formatChanges } from '../up/describe-changes';
@@ -49,7 +50,7 @@ async function collectRollback(session: Session, options: RollbackOptions) {
       ? undefined
       : (options.dryRun ? listReleaseObjects : findReleaseObjects)(objects),
   ]);
-  const wanted = options.release ?? chooseTarget(records, now.digest);
+  const wanted = options.release ?? chooseTarget(records, releases?.at(-1), now.digest);
   const record = records.find(({ number }) => number === wanted);
   if (record === undefined)
     throw new UserError(
@@ -64,11 +65,21 @@ async function collectRollback(session: Session, options: RollbackOptions) {
 }
 
 /** After a failed `up`, this is the release that it has returned to, so a script that rolls back after a failure goes back no further. */
-function chooseTarget(records: readonly ReleaseRecord[], liveDigest: string): number | undefined {
+function chooseTarget(
+  records: readonly ReleaseRecord[],
+  latest: LiveRelease | undefined,
+  liveDigest: string,
+): number | undefined {
+  const targetOf = (command = ''): number => Number(/^rollback (\d+)$/.exec(command)?.[1]);
   const last = records.at(-1);
-  const unfinished = last?.status === 'failed' && Number(/^rollback (\d+)$/.exec(last.command)?.[1]);
-  const earlier = last?.digest === liveDigest ? records.slice(0, -1) : records;
-  return unfinished || earlier.findLast(({ status }) => status === 'deployed')?.number;
+  // The same command follows a rollback that is under way, and repeats one that has failed.
+  if (latest !== undefined && !isFinished(latest) && targetOf(latest.spec.command))
+    return targetOf(latest.spec.command);
+  if (last?.status === 'failed' && targetOf(last.command)) return targetOf(last.command);
+  const hasFailedUnrecorded =
+    latest?.status?.failure !== undefined && (last?.time ?? '') <= (latest.status.finishedAt ?? '');
+  const earlier = last?.digest === liveDigest && !hasFailedUnrecorded ? records.slice(0, -1) : records;
+  return earlier.findLast(({ status }) => status === 'deployed')?.number;
 }
 
 async function submitRollback(

@@ -109,6 +109,9 @@ async function createRelease(objects: ProjectObjects, submission: Submission, pa
     replaces: content.flags.replace,
   };
   const metadata = { ...key, labels, annotations: { [pinAnnotation]: formatPins(pins) } };
+  const data = { [contentKey]: packed.toString('base64') };
+  // The controller ends the predecessors at once, so a quota must not refuse the content afterwards.
+  if (spec.replaces === true) await client.create(resources.secrets, { metadata: key, data }, { dryRun: true });
   // The name is random, so it exists only if the response to an earlier attempt was lost.
   const release =
     (await ignoring(client.create(releases, { metadata, spec }), 'AlreadyExists')) ?? (await client.get(releases, key));
@@ -120,7 +123,7 @@ async function createRelease(objects: ProjectObjects, submission: Submission, pa
   };
   const secret = {
     metadata: { ...objectKey(release), ownerReferences: [owner] },
-    data: { [contentKey]: packed.toString('base64') },
+    data,
   };
   try {
     await ignoring(client.create(resources.secrets, secret), 'AlreadyExists');

@@ -107,7 +107,6 @@ function submitUp(
   if (changes.length > 0)
     for (const line of ['Plan:', ...changes.map((one) => `  ${one}`)]) reporter.say(reporter.escape(line));
   const workloads = content.services.map((service) => convergence.preview(service));
-  const { named, forceRecreate, renewAnonVolumes, removeOrphans } = content.flags;
   const images = formatServiceImages(workloads);
   // The revisions of the workloads cover the data, with a salt.
   const wanted = [
@@ -119,8 +118,8 @@ function submitUp(
     releases,
     git,
     images,
-    command: ['up', ...named].join(' '),
-    fingerprint: digestOf([wanted, images, forceRecreate, renewAnonVolumes, removeOrphans]),
+    command: ['up', ...content.flags.named].join(' '),
+    fingerprint: digestOf([wanted, images, { ...content.flags, replace: undefined }]),
     pins: [...content.pins, ...(content.uploads ?? [])],
     around: (work) => holdVersions(session, prepared, work),
   });

@@ -10,6 +10,8 @@ import { isClaim, type LiveObject, POLL_MS, type ProjectObjects } from '../state
 const snapshotLabel = 'compose.nestor.dev/snapshot-of';
 const SNAPSHOT_LIMIT_MS = 120_000;
 const KEPT_SNAPSHOTS = 3;
+/** Damage may be noticed only after several more deploys. A volume can have 32 named snapshots. */
+const RECENT = { ageMs: 24 * 3_600_000, count: 20 };
 
 type Snapshots = NonNullable<ReleaseStatus['snapshots']>;
 
@@ -57,13 +59,18 @@ export function takeVolumeSnapshots(
 }
 
 /** Only after a success, so that repeated attempts never remove the snapshot from before the first failure. */
-export async function pruneVolumeSnapshots({ client, namespace, project }: ProjectObjects): Promise<void> {
+export async function pruneVolumeSnapshots({ client, clock, namespace, project }: ProjectObjects): Promise<void> {
   const labelSelector = `${snapshotLabel}=${labelValue(project)}`;
   const { items } = await client.list(volumeSnapshots, { namespace, labelSelector });
   const sorted = items.toSorted((a, b) =>
     compareText(a.metadata?.creationTimestamp ?? '', b.metadata?.creationTimestamp ?? ''),
   );
-  for (const ofClaim of groupBy(sorted, ({ spec }) => spec.source.persistentVolumeClaimName).values())
-    for (const old of ofClaim.slice(0, -KEPT_SNAPSHOTS))
+  for (const ofClaim of groupBy(sorted, ({ spec }) => spec.source.persistentVolumeClaimName).values()) {
+    const recent = ofClaim.filter(
+      ({ metadata }) => clock.now() - Date.parse(metadata?.creationTimestamp ?? '') < RECENT.ageMs,
+    );
+    const kept = Math.max(KEPT_SNAPSHOTS, Math.min(RECENT.count, recent.length));
+    for (const old of ofClaim.slice(0, -kept))
       await ignoring(client.delete(volumeSnapshots, objectKey(old)), 'NotFound');
+  }
 }

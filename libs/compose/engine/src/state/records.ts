@@ -66,32 +66,33 @@ export async function markReturn(objects: ProjectObjects, failed: ReleaseRecord,
   await ignoring(objects.client.patch(resources.configMaps, recordKey(objects, failed), 'merge', patch), 'NotFound');
 }
 
-/**
- * Rejects with AlreadyExists if a concurrent command has taken the number.
- * @param hasConfigMap completes an earlier call, which may have been interrupted
- */
+/** Rejects with AlreadyExists if a concurrent command has taken the number. The ConfigMap comes last, so no listed record lacks its Secret. */
 export async function createRecord(
   objects: ProjectObjects,
   release: ReleaseRecord,
   content: RecordContent,
-  hasConfigMap = false,
 ): Promise<void> {
   const { client, project } = objects;
   const json = Buffer.from(JSON.stringify(content));
   if (json.length > MAX_UNPACKED_BYTES) throw new UserError('the objects of the project exceed 16 MiB');
-  const metadata = { ...recordKey(objects, release), labels: { [releaseLabel]: labelValue(project) } };
+  const key = recordKey(objects, release);
+  const metadata = { ...key, labels: { [releaseLabel]: labelValue(project) } };
+  const secret = { metadata, data: { 'v1.json.gz': gzipSync(json).toString('base64') } };
+  await client.create(resources.secrets, secret).catch(async (error: unknown) => {
+    const isLeftOver = hasReason(error, 'AlreadyExists') && (await objects.find('ConfigMap', key.name)) === undefined;
+    if (!isLeftOver) throw error;
+    await client.update(resources.secrets, secret);
+  });
   const pins = content.manifests.filter(isWorkload).flatMap(({ spec }: LiveWorkload) => [...readPins(spec?.template)]);
-  if (!hasConfigMap)
+  try {
     await client.create(resources.configMaps, {
       // The gateways keep these versions of uploaded images.
       metadata: { ...metadata, annotations: { [pinAnnotation]: formatPins(pins) } },
       data: Object.fromEntries(Object.entries(release).map(([field, value]) => [field, String(value)])),
     });
-  try {
-    await client.create(resources.secrets, { metadata, data: { 'v1.json.gz': gzipSync(json).toString('base64') } });
   } catch (error) {
-    if (hasConfigMap && hasReason(error, 'AlreadyExists')) return;
-    await deleteRecords(objects, [release]);
+    // After other errors, the ConfigMap may exist.
+    if (hasReason(error, 'Forbidden')) await ignoring(client.delete(resources.secrets, key), 'NotFound');
     throw error;
   }
 }

@@ -113,7 +113,7 @@ export class Planner {
       existing.some((live) => objectId(live) === objectId(one) && isCurrent(live, one));
     const changed = manifests.filter((one) => !isUnchanged(one));
     const checks = [
-      isDeployed(target) && this.checkAdmission(plan, manifests),
+      ...(isDeployed(target) ? [this.checkAdmission(plan, manifests)] : []),
       ...changed.map((one) => objects.check(one)),
     ];
     for (const result of await Promise.allSettled(checks)) if (result.status === 'rejected') throw result.reason;
