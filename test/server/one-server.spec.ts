@@ -209,7 +209,8 @@ describe('the commands of docs/start/one-server.md', () => {
       expect(await onLaptop(curl)).toBe('a\n');
       await visitor.stop();
       expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['a', 'b']));
-      expect(await compose('exec', 'db busybox cat /data/log')).toBe('a\nbroken\na\na\na\na\nb\na\na\n');
+      // `run` does not repeat the migration of a release.
+      expect(await compose('exec', 'db busybox cat /data/log')).toBe('a\nbroken\na\na\na\nb\na\na\n');
     }, 600_000);
 
     it('returns a domain to a renamed service only when that listens', async () => {

@@ -48,19 +48,14 @@ export async function listReleases(objects: ProjectObjects): Promise<ListedRelea
   return [...recorded, ...others];
 }
 
-/** The rows of `nestor compose releases`, with their heading. The columns of version 0.3.0 come first, for scripts. */
+/** The rows of `nestor compose releases`, with their heading. Scripts read the first four columns, and the images at the end. */
 export function tabulateReleases(releases: readonly ListedRelease[]): string[][] {
   const rows = releases.map(({ number, name, time, author, status, command, images, isCurrent, ...git }) => {
     const commit = git.commit && `${git.commit.slice(0, 7)}${git.isDirty ? '+changes' : ''} ${git.subject}`;
-    const cells = [
-      String(number ?? name),
-      time,
-      shortAuthorName(author),
-      status,
-      command,
-      images.replaceAll('\n', '; '),
-    ];
-    return [...cells, isCurrent ? 'yes' : '', commit].map((cell) => cell || '-');
+    const identity = [String(number ?? name), time, shortAuthorName(author), status];
+    return [...identity, isCurrent ? 'yes' : '', commit, command, images.replaceAll('\n', '; ')].map(
+      (cell) => cell || '-',
+    );
   });
-  return [['RELEASE', 'TIME', 'AUTHOR', 'STATUS', 'COMMAND', 'IMAGES', 'CURRENT', 'COMMIT'], ...rows];
+  return [['RELEASE', 'TIME', 'AUTHOR', 'STATUS', 'CURRENT', 'COMMIT', 'COMMAND', 'IMAGES'], ...rows];
 }
