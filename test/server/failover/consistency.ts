@@ -10,7 +10,7 @@ import { Tunnels } from './tunnels';
 
 /** A broker of version 2.9 notices a lost client or route only at TCP's next retransmission, after up to two minutes. */
 const SETTLE_MS = 180_000;
-const controllers = electedComponents().map(({ name }) => name);
+const controllers = electedComponents('servers').map(({ name }) => name);
 
 /** Checks that each component has exactly one connection to the bus, and that each broker has a route to both others. */
 export async function expectWholeBus(lab: ServersLab): Promise<void> {

@@ -27,7 +27,8 @@ function reasonOf(
       : undefined;
   }
   const { runsIn = ['cluster'] } = components.find(({ name }) => name === component) ?? {};
-  if (runsIn.length > 0 && !runsIn.includes(options.federation ? 'federation' : 'cluster')) {
+  const kinds = options.federation ? ['federation'] : ['cluster', 'servers'];
+  if (runsIn.length > 0 && !runsIn.some((kind) => kinds.includes(kind))) {
     return options.federation ? inFederation : 'without --federation';
   }
   if (component === 'ingress' && !options.ingress) return 'without --ingress';

@@ -24,7 +24,7 @@ export async function runComponents(names: readonly string[], { pki }: { readonl
   const releaseMemory = (): Promise<void> =>
     server ? releaseServerMemory(server, signal) : releaseStartupMemory(signal);
   if (server && process.connected && names.join() === sharedProcessName) {
-    runShared((name, env) => chooseApps([name], pki, env), releaseMemory);
+    runShared((name, env) => chooseApps([name], pki, env, 'servers'), releaseMemory);
     // A full disk must not keep the server from starting.
     return recordProcess(server, sharedProcessName).catch(console.error);
   }
@@ -34,7 +34,12 @@ export async function runComponents(names: readonly string[], { pki }: { readonl
   await releaseMemory();
 }
 
-function chooseApps(names: readonly string[], pki: string | undefined, variables: NodeJS.ProcessEnv): App[] {
+function chooseApps(
+  names: readonly string[],
+  pki: string | undefined,
+  variables: NodeJS.ProcessEnv,
+  kind?: 'servers',
+): App[] {
   const known = ['controllers', ...components.map(({ name }) => name)];
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) {
@@ -44,7 +49,7 @@ function chooseApps(names: readonly string[], pki: string | undefined, variables
     );
   }
   checkPrefixes(variables);
-  const controllers = names.includes('controllers') ? electedComponents() : [];
+  const controllers = names.includes('controllers') ? electedComponents(kind) : [];
   const chosen = components.filter((component) => names.includes(component.name) || controllers.includes(component));
   return chosen.map((component) => {
     const env = environmentOf(component, variables);
