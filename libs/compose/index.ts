@@ -5,6 +5,7 @@ export { imageOf } from './src/convert/container';
 export { isDeployed, type Manifest, type ProjectContext, ServiceContext, type Target } from './src/convert/context';
 export { convertProject, formatManifests, manifestsOf, objectId, type Plan } from './src/convert/convert-project';
 export { findUnreadableFiles } from './src/convert/file-objects';
+export { toCronJob } from './src/convert/schedule';
 export { type ServicePlan } from './src/convert/service-plan';
 export {
   digestOf,

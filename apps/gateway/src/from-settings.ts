@@ -59,9 +59,12 @@ export async function connectGateway(
 
 function describeParts(process: Process, components: readonly Declaration[]): ClusterParts {
   const { NATS_URL: brokers, GATEWAY_URLS: gateways, RUNS_IN_COMPOSE: isCompose } = process.settings;
+  // While servers are upgraded, an older one may lead, which has no release controller. Their supervisors report missing processes.
+  const expectsReleases = process.settings.SERVES_RELEASES && process.settings.SERVERS_FILE === undefined;
+  const expected = expectsReleases ? ['cluster', 'servers'] : ['cluster'];
   const controllers = components
     .filter(({ isElected }) => isElected)
-    .map(({ name, runsIn = ['cluster'] }) => ({ name, isOptional: !runsIn.includes('cluster') }));
+    .map(({ name, runsIn = ['cluster'] }) => ({ name, isOptional: !runsIn.some((kind) => expected.includes(kind)) }));
   return { storeMembers: () => storeOptions(process), brokers, gateways, controllers, isCompose };
 }
 

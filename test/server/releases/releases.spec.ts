@@ -106,6 +106,14 @@ describe('releases on a server', () => {
     });
   });
 
+  it('runs a scheduled service with its variables, and reports a run that fails', async () => {
+    const command = ['sh', '-c', 'echo no $$WHAT; exit 3'];
+    const report = { image: 'app', command, environment: { WHAT: 'paper' }, 'x-nestor': { schedule: '@every 3s' } };
+    await lab.compose('ann', 'up', { report });
+    const why = () => lab.as('ann', 'nestor why --context ann -n shop 2>&1 || true');
+    await eventually(async () => expect(await why()).toMatch(/cronjob\/report[^]*no paper/), 90_000);
+  });
+
   it("gives an image's VOLUME a claim, takes its HEALTHCHECK, and creates no Release for an unchanged project", async () => {
     await lab.upload('cache', { Volumes: { '/data': {} }, Healthcheck: { Test: ['CMD', 'true'], Interval: 1e9 } });
     const cache = (SIZE: string) => ({

@@ -1,4 +1,5 @@
 import { isScalar, visit } from 'yaml';
+import { type Job } from '#api';
 import { isObject, jsonEquals } from '#machinery';
 import { createYamlDocument, formatYamlDocument } from '#yaml-printer';
 import { labelValue, projectLabel } from '../labels';
@@ -10,6 +11,7 @@ import { fileObjectName } from './file-objects';
 import { planServices } from './group-services';
 import { attachedNetworksOf, networkPolicyNames, networkPolicyOf } from './networks';
 import { withDirectoryVolumes } from './project-directories';
+import { toCronJob } from './schedule';
 import { type ServicePlan } from './service-plan';
 
 /** What a project is in Kubernetes. */
@@ -123,7 +125,10 @@ function withoutEmpty<T>(value: T): T {
 
 /** All objects of a plan, in an order in which they can be applied. */
 export function manifestsOf({ namespace, objects, services }: Plan): Manifest[] {
-  return [namespace, ...objects, ...services.map(({ workload }) => workload)];
+  const workloads = services.map(({ workload, schedule }) =>
+    schedule === undefined ? workload : toCronJob(workload as Manifest & Job, schedule),
+  );
+  return [namespace, ...objects, ...workloads];
 }
 
 /** As YAML, with the modes of files in octal. */

@@ -51,8 +51,10 @@ function behindIngress(context: ServiceContext): Service {
   const { service, project, name } = context;
   const { ports = [], deploy, 'x-nestor': { domain: [domain] = [], port: given } = {} } = service;
   if (domain === undefined) {
-    context.warn('x-nestor', 'it has no effect without a domain');
-    return { ...service, 'x-nestor': undefined };
+    const { schedule, ...others } = service['x-nestor'] ?? {};
+    if (schedule === undefined || Object.keys(others).length > 0)
+      context.warn('x-nestor', 'it has no effect without a domain');
+    return { ...service, 'x-nestor': schedule === undefined ? undefined : { schedule } };
   }
   checkDomainKeys(context);
   const known = new Set([

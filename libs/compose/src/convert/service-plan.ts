@@ -13,6 +13,7 @@ import { confinementOf, networkLabelsOf } from './networks';
 import { placementOf } from './placement';
 import { type PodMounts } from './pod-mounts';
 import { publicationOf } from './ports';
+import { scheduleOf } from './schedule';
 import { podSecurityOf, userAnnotationOf } from './security';
 import { storageOf } from './volumes';
 import { isAwaitedToComplete, nodeRestartPolicyOf, type Workload, workloadOf } from './workload';
@@ -30,6 +31,8 @@ export interface ServicePlan {
   readonly container: Container;
   /** The value for `nestor.dev/restart`, which `up` puts on the pods. */
   readonly restart?: string;
+  /** If it is set, `workload` is the Job that a CronJob runs. */
+  readonly schedule?: string;
   /** Makes a node pull the service's image, and ends. */
   readonly pullPod: Manifest & Pod;
   readonly build?: Build;
@@ -41,6 +44,7 @@ export interface ServicePlan {
 
 /** @throws ComposeError */
 export function planService(context: ServiceContext): ServicePlan {
+  const schedule = scheduleOf(context);
   const { pod, imageContents } = storageOf(context);
   const publication = publicationOf(context);
   const together = volumeGroupLabelOf(context, pod);
@@ -78,6 +82,7 @@ export function planService(context: ServiceContext): ServicePlan {
     dependencies: selectedDependenciesOf(context),
     container,
     restart: nodeRestartPolicyOf(context),
+    schedule,
     pullPod: volumeCopyPodOf(context, spec, [], []),
     build: buildOf(context),
     ...(imageContents.length > 0 && {

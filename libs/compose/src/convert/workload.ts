@@ -62,6 +62,7 @@ function kindOf(context: ServiceContext): 'Deployment' | 'DaemonSet' | 'Job' {
   const { when, maxAttempts } = restartPolicyOf(context.service);
   if (deploy?.mode === 'global-job')
     throw context.error('deploy.mode', 'global-job is not supported; use replicated-job');
+  if (context.service['x-nestor']?.schedule !== undefined) return 'Job';
   if (deploy?.mode === 'global') return 'DaemonSet';
   if (deploy?.mode === 'replicated-job' || isAwaitedToComplete(context) || when === 'never') return 'Job';
   if (when === 'always' || deploy?.update_config !== undefined) return 'Deployment';

@@ -282,6 +282,7 @@ export const serviceShape = mapping({
     port: count,
     max_body_size: bytes,
     timeout: duration,
+    schedule: text,
   }),
   container_name: text,
   hostname: text,

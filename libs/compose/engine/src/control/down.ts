@@ -8,7 +8,16 @@ import { findDataAtRisk } from '../state/container-data';
 import { deleteVersionHolds } from '../state/held-versions';
 import { removeNamespaceIfEmpty } from '../state/namespace';
 import { recordNodePaths } from '../state/node-paths';
-import { isClaim, isWorkload, type LiveObject, serviceOf, shownName, writtenDigest } from '../state/project-objects';
+import {
+  hasPods,
+  isClaim,
+  isScheduled,
+  isWorkload,
+  type LiveObject,
+  serviceOf,
+  shownName,
+  writtenDigest,
+} from '../state/project-objects';
 import { deleteRecords, listRecords } from '../state/records';
 import {
   deleteReleaseObjects,
@@ -97,12 +106,12 @@ async function collectDown(session: Session, named: readonly string[], options: 
   await checkServiceNames(session, named);
   checkWholePods(owned, named);
   const removable = selectRemovable({ objects, project, named, removesOrphans }, owned);
-  const staying = owned.filter((object) => isWorkload(object) && !removable.includes(object));
+  const staying = owned.filter((object) => hasPods(object) && !removable.includes(object));
   const inContainers = [...(await findDataAtRisk(session))].filter(([service]) =>
     removable.some((object) => serviceOf(object) === service),
   );
   const isMeant = (claim: LiveObject): boolean =>
-    named.length === 0 || removable.some((one) => isWorkload(one) && uses(one, claim));
+    named.length === 0 || removable.some((one) => hasPods(one) && uses(one, claim));
   const selected =
     project === undefined
       ? owned.filter((claim) => isClaim(claim) && isMeant(claim) && !claim.metadata?.labels?.[directoryLabel])
@@ -125,7 +134,7 @@ async function withoutUsedClaims(
 }
 
 function planDown(project: string, { unfinished, removable, inContainers, selected, doomed }: DownFacts): Plan {
-  const workloads = removable.filter(isWorkload);
+  const workloads = removable.filter(hasPods);
   const deletes = [
     ...inContainers.map(([service, paths]) => ({
       what: `the data of ${service} in ${paths.join(', ')}, which is in no volume`,
@@ -157,8 +166,11 @@ async function applyDown(
   const { owned, removable, staying, inContainers } = facts;
   if (owned.length === 0) reporter.say(`Project ${objects.project} has nothing in the namespace ${objects.namespace}`);
   await recordNodePaths(session, owned);
+  // First, so that no run begins without the services that it needs.
+  await objects.remove(removable.filter(isScheduled));
+  for (const one of removable.filter(isScheduled)) reporter.say(`Service ${serviceOf(one)} removed`);
   for (const group of inStopOrder(removable.filter(isWorkload))) await removeWorkloads(session, group, options.timeout);
-  await objects.remove(removable.filter((object) => !isWorkload(object)));
+  await objects.remove(removable.filter((object) => !hasPods(object)));
   for (const [service, paths] of inContainers)
     reporter.say(`Deleted the data of ${service} in ${paths.join(', ')}, which was in its container and in no volume`);
   if (named.length === 0) reportKeptServices(session, staying);

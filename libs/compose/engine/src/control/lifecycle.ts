@@ -6,7 +6,7 @@ import { findDataAtRisk } from '../state/container-data';
 import { recordNodePaths } from '../state/node-paths';
 import { Observer } from '../state/observer';
 import { splitByService } from '../state/pod-members';
-import { isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
+import { hasPods, isScheduled, isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
 import { checkServiceNames } from '../state/replicas';
 import { describeClaimDeletions } from '../state/retained-data';
 import { dependsOnAnnotation, renewPods } from '../state/revisions';
@@ -64,6 +64,7 @@ export interface RemoveOptions extends PlanFlags {
 export async function stop(session: Session, named: Named, options: StopOptions): Promise<void> {
   const selection = await select(session, named);
   checkWholePods(selection.owned, named);
+  await suspendSchedules(selection, true);
   await stopServices(selection, options);
 }
 
@@ -71,7 +72,7 @@ export async function start(session: Session, named: Named, options: WaitOptions
   const selection = await select(session, named);
   const services = new Set(selection.services);
   for (const service of services) for (const { name } of findDependencies(selection, service)) services.add(name);
-  if (!selection.owned.some(isWorkload))
+  if (!selection.owned.some(hasPods))
     throw new UserError(`${selection.objects.project} has no container to start; nestor compose up creates them`);
   const blocked = findBlocked(selection, [...services]);
   await startServices(
@@ -79,8 +80,17 @@ export async function start(session: Session, named: Named, options: WaitOptions
     options,
     (dependency) => [dependency],
   );
+  await suspendSchedules(selection, false);
   const [problem] = blocked.values();
   if (problem !== undefined) throw new UserError(`${problem}; nestor compose up creates it`);
+}
+
+/** A run that has begun goes on. */
+async function suspendSchedules({ objects, reporter, owned, services }: Selection, suspend: boolean): Promise<void> {
+  for (const one of owned.filter((object) => isScheduled(object) && services.includes(serviceOf(object) ?? ''))) {
+    await objects.patch(one, { spec: { suspend } });
+    reporter.say(`Schedule of ${serviceOf(one)} ${suspend ? 'stopped' : 'started'}`);
+  }
 }
 
 export function restart(session: Session, named: Named, options: RestartOptions): Promise<void> {
@@ -203,7 +213,7 @@ async function select(session: Session, named: Named): Promise<Selection> {
   const { objects, project } = session;
   const owned = await objects.owned();
   const started = owned
-    .filter((one) => isWorkload(one) && (objects.files === undefined || objects.isFromTheseFiles(one)))
+    .filter((one) => hasPods(one) && (objects.files === undefined || objects.isFromTheseFiles(one)))
     .flatMap(servicesIn);
   await checkServiceNames(
     session,

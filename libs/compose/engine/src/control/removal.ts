@@ -4,6 +4,8 @@ import { anonymousClaimName, claimNameOf, labelValue, oneOffLabel, type Project 
 import { type DeepReadonly, labelSelectorMatcher, UserError } from '#machinery';
 import { splitByService } from '../state/pod-members';
 import {
+  asJob,
+  hasPods,
   isClaim,
   isWorkload,
   type LiveObject,
@@ -48,7 +50,7 @@ export function selectRemovable(
     if (isDeclared(object, project)) return belongsTo(object, project?.selected ?? []);
     return removesOrphans || objects.isFromTheseFiles(object);
   };
-  const staying = existing.filter((object) => isWorkload(object) && !isInScope(object));
+  const staying = existing.filter((object) => hasPods(object) && !isInScope(object));
   return existing.filter((object) => {
     if (isClaim(object) || isPlanned(object)) return false;
     const oneOff = object.metadata?.labels?.[oneOffLabel];
@@ -76,7 +78,7 @@ export function selectClaims(objects: ProjectObjects, project: Project, existing
       });
     const [service = ''] = volume.split(':');
     if (!project.selected.includes(service)) return false;
-    const workloads = existing.filter((object) => isWorkload(object) && belongsTo(object, [service]));
+    const workloads = existing.filter((object) => hasPods(object) && belongsTo(object, [service]));
     // After a plain `down` no workload is left, but the next `up` of these files would mount the claim again.
     return workloads.length === 0 ? objects.isFromTheseFiles(claim) : workloads.some((one) => uses(one, claim));
   });
@@ -101,7 +103,7 @@ export function selectAnonymousVolumes(
 ): { claims: LiveObject[]; users: LiveObject[] } {
   const labels = services.map(labelValue);
   const volumes = volumesByClaim(existing);
-  const own = existing.filter((one) => isWorkload(one) && servicesIn(one).some((name) => labels.includes(name)));
+  const own = existing.filter((one) => hasPods(one) && servicesIn(one).some((name) => labels.includes(name)));
   const claims = existing.filter(isClaim).filter((claim) => {
     const volume = volumes.get(claim.metadata?.name ?? '') ?? '';
     if (claim.metadata?.name !== anonymousClaimName(volume) || !labels.includes(labelValue(volume.split(':')[0] ?? '')))
@@ -128,7 +130,7 @@ export function checkWholePods(owned: readonly LiveObject[], named: readonly str
 
 /** The labels of the services whose containers a workload runs. A port forwarder has none. */
 export function servicesIn(workload: LiveWorkload): string[] {
-  return splitByService(workload.spec?.template ?? {}).flatMap((member) => serviceOf(member) ?? []);
+  return splitByService(asJob(workload).spec?.template ?? {}).flatMap((member) => serviceOf(member) ?? []);
 }
 
 /** Groups of workloads, each before those that it depends on. Updates of single services may leave a cycle, which is one group. */
@@ -143,8 +145,7 @@ export function inStopOrder(workloads: readonly LiveObject[]): (readonly LiveObj
 
 /** Whether a pod or workload refers to a claim, ConfigMap or Secret, or is selected by a NetworkPolicy. */
 export function uses(user: LiveObject, object: LiveObject): boolean {
-  const { metadata, spec }: DeepReadonly<PodTemplateSpec> =
-    (user as { spec?: { template?: PodTemplateSpec } }).spec?.template ?? user;
+  const { metadata, spec }: DeepReadonly<PodTemplateSpec> = asJob(user).spec?.template ?? user;
   if (object.kind === 'NetworkPolicy')
     return labelSelectorMatcher((object as DeepReadonly<NetworkPolicy>).spec?.podSelector).matches(
       metadata?.labels ?? {},

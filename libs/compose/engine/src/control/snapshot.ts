@@ -4,7 +4,7 @@ import { digestOf, type Manifest, objectId } from '#compose';
 import { readPins, taggedName } from '#images/pins';
 import { compareText, jsonEquals } from '#machinery';
 import { containersOf, splitDigest } from '../state/image-facts';
-import { isClaim, isWorkload, type LiveObject, type ProjectObjects, writtenDigest } from '../state/project-objects';
+import { hasPods, isClaim, type LiveObject, type ProjectObjects, writtenDigest } from '../state/project-objects';
 import { pinImages, plannedRevision } from '../state/revisions';
 import { type LiveWorkload, selectPods } from '../state/service-state';
 import { uses } from './removal';
@@ -15,7 +15,7 @@ export type Snapshot = Awaited<ReturnType<typeof takeSnapshot>>;
 /** `manifests` create the project again, except its claims. Viewers may see `digest`, which `stop` and `restart` do not change. */
 export async function takeSnapshot(objects: ProjectObjects) {
   const [owned, pods] = await Promise.all([objects.owned(), objects.list(resources.pods)]);
-  const workloads = owned.filter(isWorkload);
+  const workloads = owned.filter(hasPods);
   // A Secret without data has only the salt of its service.
   const isNeeded = (one: LiveObject): boolean =>
     !hasData(one) || (one.kind === 'Secret' && !(one as Secret).data) || workloads.some((user) => uses(user, one));

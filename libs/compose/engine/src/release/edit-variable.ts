@@ -5,7 +5,7 @@ import { servicesIn } from '../control/removal';
 import { type Snapshot } from '../control/snapshot';
 import { containersOf } from '../state/image-facts';
 import { splitByService } from '../state/pod-members';
-import { digestAnnotation, isWorkload, originAnnotation, serviceOf } from '../state/project-objects';
+import { digestAnnotation, isScheduled, isWorkload, originAnnotation, serviceOf } from '../state/project-objects';
 import { type RecordContent } from '../state/records';
 import { plannedRevision } from '../state/revisions';
 import { revisionAnnotation } from '../state/service-state';
@@ -41,6 +41,8 @@ function editVariable(
 ): readonly Manifest[] {
   const { service, name, value } = edit;
   const original = manifests.find((one) => isWorkload(one) && servicesIn(one).includes(labelValue(service)));
+  if (manifests.some((one) => isScheduled(one) && serviceOf(one) === labelValue(service)))
+    throw new UserError(`${service} has a schedule; change its variable in the files, and run nestor compose up`);
   if (original === undefined) throw new UserError(`the project has no service ${service}`);
   const workload = structuredClone(original) as Manifest & Required<Pick<Deployment, 'spec'>>;
   const { template } = workload.spec;

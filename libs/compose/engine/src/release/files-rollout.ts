@@ -7,7 +7,15 @@ import { uses } from '../control/removal';
 import { type Goal } from '../control/start-order';
 import { type Startable } from '../control/start-services';
 import { type Observer } from '../state/observer';
-import { isClaim, isWorkload, type LiveObject, type ProjectObjects, serviceOf } from '../state/project-objects';
+import {
+  hasPods,
+  isClaim,
+  isScheduled,
+  isWorkload,
+  type LiveObject,
+  type ProjectObjects,
+  serviceOf,
+} from '../state/project-objects';
 import { reportRetainedData } from '../state/retained-data';
 import { type ApiSession } from '../state/session';
 import { Convergence } from '../up/convergence';
@@ -49,12 +57,17 @@ export async function openFilesRollout(
     recreated: replaced,
   });
   const workloads = content.services.map(({ workload }) => workload);
-  const gone = await withoutRevisionData(objects, workloads, existing, findGone(objects, content, existing));
+  const gone = await withoutRevisionData(
+    objects,
+    [...workloads, ...content.objects.filter(isScheduled)],
+    existing,
+    findGone(objects, content, existing),
+  );
   const changed = content.services.filter((one) => convergence.replaces(one)).map(({ workload }) => workload);
   const removeFirst = content.removesFirst ? gone.filter(isWorkload) : selectBlocking(gone, changed, existing);
   // These go at once, so that failed updates do not collect them.
   const oldSecrets = gone.filter(
-    (one) => saltOf(one) && !gone.some((user) => isWorkload(user) && !removeFirst.includes(user) && uses(user, one)),
+    (one) => saltOf(one) && !gone.some((user) => hasPods(user) && !removeFirst.includes(user) && uses(user, one)),
   );
   const services = content.services
     .filter((service) => !(flags.leavesDeployed && service.name !== flags.oneOff && convergence.hasEndedJob(service)))
@@ -83,7 +96,10 @@ export async function openFilesRollout(
     },
     async fillVolumes(observer) {
       await reportRetainedData(session, newClaims);
-      await new VolumeCopier(objects, observer, session.reporter.warn, pins).copyAll(withGuests(content.services));
+      await new VolumeCopier(objects, observer, session.reporter.warn, pins).copyAll([
+        ...withGuests(content.services),
+        ...(content.scheduled ?? []),
+      ]);
     },
     async verify(observer) {
       if (goalOf(flags) === 'started') return;
@@ -117,7 +133,7 @@ async function withoutRevisionData(
     ...pods,
     ...replicaSets,
     ...revisions.map((one) => one.data),
-    ...existing.filter(isWorkload),
+    ...existing.filter(hasPods),
   ] as LiveObject[];
   return gone.filter((one) => !data.includes(one) || !users.some((user) => uses(user, one)));
 }

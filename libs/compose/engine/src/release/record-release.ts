@@ -5,7 +5,7 @@ import { formatTime, parseQuantity, quantityToNumber, UserError } from '#machine
 import { servicesIn } from '../control/removal';
 import { type Snapshot } from '../control/snapshot';
 import { withRunningDigests } from '../state/image-facts';
-import { isWorkload, type ProjectObjects, serviceOf, writtenDigest } from '../state/project-objects';
+import { hasPods, isWorkload, type ProjectObjects, serviceOf, writtenDigest } from '../state/project-objects';
 import { createRecord, deleteRecords, type RecordContent, type ReleaseRecord } from '../state/records';
 import { contradictsPins } from '../state/revisions';
 import { type LiveWorkload, serviceStateOf } from '../state/service-state';
@@ -31,7 +31,7 @@ export async function addRecord(
   { dependencies, ...facts }: RecordFacts,
 ): Promise<ReleaseRecord | undefined> {
   const manifests = snapshot.manifests.map((one) => (isWorkload(one) ? withRunningDigests(one, snapshot.pods) : one));
-  const workloads = manifests.filter((one) => isWorkload(one) && servicesIn(one).length > 0);
+  const workloads = manifests.filter((one) => hasPods(one) && servicesIn(one).length > 0);
   if (workloads.length === 0) return undefined;
   const begun = earlier.find(({ id }) => id !== undefined && id === facts.id);
   if (begun !== undefined) return begun;

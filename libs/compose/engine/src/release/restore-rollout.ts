@@ -11,7 +11,15 @@ import { hasData, haveSamePods, type Snapshot } from '../control/snapshot';
 import { type Startable } from '../control/start-services';
 import { canRoll, isStopped, keepOldestPods, startWorkload } from '../control/workload-control';
 import { withRunningDigests } from '../state/image-facts';
-import { isWorkload, type LiveObject, serviceOf, shownName, writtenDigest } from '../state/project-objects';
+import {
+  asJob,
+  isScheduled,
+  isWorkload,
+  type LiveObject,
+  serviceOf,
+  shownName,
+  writtenDigest,
+} from '../state/project-objects';
 import { type RecordContent } from '../state/records';
 import { hasStamp, pinImages, renewPods, withPinAnnotation, withStamp } from '../state/revisions';
 import { type LiveWorkload } from '../state/service-state';
@@ -107,7 +115,13 @@ export class RestoreRollout implements Rollout {
       const hasTeamName = manifest.kind === 'NetworkPolicy' && name.startsWith(teamNames.object);
       if (hasTeamName || isTeamPolicy(manifest)) throw refuse("would change a team's isolation");
     }
-    const missing = new Set((await Promise.all(this.renewed.map((one) => this.findMissing(one)))).flat());
+    const missing = new Set(
+      (
+        await Promise.all(
+          [...this.renewed, ...this.changed.filter(isScheduled)].map((one) => this.findMissing(asJob(one))),
+        )
+      ).flat(),
+    );
     if (missing.size > 0) throw refuse(`needs what has been deleted: ${[...missing].join(', ')}`);
   }
 

@@ -9,7 +9,7 @@ import { type Goal } from '../control/start-order';
 import { ServiceStarter, type Startable } from '../control/start-services';
 import { recordNodePaths } from '../state/node-paths';
 import { Observer } from '../state/observer';
-import { isWorkload, type LiveObject, serviceOf, shownName } from '../state/project-objects';
+import { hasPods, isWorkload, type LiveObject, serviceOf, shownName } from '../state/project-objects';
 import { type ApiSession } from '../state/session';
 import { type Action, listStarted, listSteps, nextAction, withState } from './steps';
 
@@ -117,15 +117,18 @@ class RolloutSteps {
     }
     for (const manifest of objects.filter((one) => toInterimRoute(one) !== undefined))
       await this.rollout.write(manifest);
-    await this.remove(removeLast.filter(({ kind }) => kind === 'Ingress'));
+    await this.remove(removeLast.filter(({ kind }) => kind === 'Ingress' || kind === 'CronJob'));
     for (const group of inStopOrder(removeLast.filter(isWorkload))) await this.remove(group);
     // Policies go last, so that no pod is unprotected.
-    await this.remove(removeLast.filter((one) => one.kind !== 'Ingress' && !isWorkload(one)));
+    await this.remove(removeLast.filter((one) => one.kind !== 'Ingress' && !hasPods(one)));
   }
 
-  /** A domain may pass to another service, which must run first. A first Ingress comes at once, so that its certificate is ordered. */
+  /**
+   * A domain may pass to another service, which must run first. A first Ingress comes at once, so that its certificate is ordered.
+   * A scheduled service may need the migrations of this release.
+   */
   private isHeldBack({ kind }: Manifest): boolean {
-    return kind === 'Ingress' && this.rollout.existing.some((one) => one.kind === 'Ingress');
+    return kind === 'CronJob' || (kind === 'Ingress' && this.rollout.existing.some((one) => one.kind === 'Ingress'));
   }
 
   private async findInterimRoutes(): Promise<Map<Manifest, Manifest | undefined>> {

@@ -9,7 +9,7 @@ import { canRoll } from '../control/workload-control';
 import { whileHoldingVersions } from '../state/held-versions';
 import { addDigests } from '../state/image-facts';
 import { Observer } from '../state/observer';
-import { isClaim, isCurrent, isWorkload, serviceOf } from '../state/project-objects';
+import { isClaim, isCurrent, isScheduled, isWorkload, serviceOf } from '../state/project-objects';
 import { findCurrent, listRecords, type ReleaseRecord } from '../state/records';
 import { listUnfinishedReleases } from '../state/release-objects';
 import { listReplicas, type Replica } from '../state/replica-list';
@@ -68,9 +68,10 @@ export async function startProject(
   const prepared = await prepareUp(session, project, request);
   await rollOutWithoutRelease(session, prepared);
   const { content, plan } = prepared;
-  const services = plan.services.map((service, index) => {
+  const services = plan.services.map((service) => {
+    const images = content.services.find(({ name }) => name === service.name)?.images;
     const workload = structuredClone(service.workload);
-    addDigests(workload.spec?.template, ({ image = '' }) => content.services[index]?.images?.[image]?.digest);
+    addDigests(workload.spec?.template, ({ image = '' }) => images?.[image]?.digest);
     return { ...service, workload };
   });
   return { services, pins: new Map(content.pins), observer: new Observer(session, request.waitTimeout * 1000) };
@@ -140,7 +141,9 @@ function isAtRest({ objects }: Session, prepared: PreparedUp, records: readonly 
     return (isClaim(live) || isCurrent(live, manifest)) && objects.isFromTheseFiles(live) && isReady(live);
   });
   // The next release removes the variables and files that rollout histories no longer need.
-  const staying = content.services.map(({ workload }) => serviceOf(workload));
+  const staying = [...content.services.map(({ workload }) => workload), ...content.objects.filter(isScheduled)].map(
+    serviceOf,
+  );
   const gone = findGone(objects, content, existing).filter((one) => !hasData(one) || !staying.includes(serviceOf(one)));
   const last = records.at(-1);
   const isRecorded = last !== undefined && findCurrent(records) !== undefined;

@@ -1,4 +1,4 @@
-import { type PersistentVolumeClaim, type Resource, resources } from '#api';
+import { type CronJob, type Job, type PersistentVolumeClaim, type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { digestOf, labelValue, type Manifest, objectId, projectLabel, serviceLabel, volumeAnnotation } from '#compose';
 import {
@@ -25,6 +25,7 @@ export const POLL_MS = 200;
 const workloadResources = [resources.deployments, resources.daemonSets, resources.jobs];
 const allResources = [
   ...workloadResources,
+  resources.cronJobs,
   resources.ingresses,
   resources.services,
   resources.networkPolicies,
@@ -36,6 +37,20 @@ const allResources = [
 
 export function isWorkload({ kind }: { readonly kind: string }): boolean {
   return workloadResources.some((resource) => resource.kind === kind);
+}
+
+export function isScheduled({ kind }: { readonly kind: string }): boolean {
+  return kind === 'CronJob';
+}
+
+/** Whether the object has pods, now or at the times of its schedule. */
+export function hasPods(object: { readonly kind: string }): boolean {
+  return isWorkload(object) || isScheduled(object);
+}
+
+/** A CronJob with the spec of its Jobs, so that it has its pod template where workloads have theirs. Other objects stay as they are. */
+export function asJob(object: LiveObject): LiveObject & DeepReadonly<Pick<Job, 'spec'>> {
+  return isScheduled(object) ? { ...object, spec: (object as DeepReadonly<CronJob>).spec?.jobTemplate.spec } : object;
 }
 
 export function isClaim({ kind }: { readonly kind: string }): boolean {
@@ -94,9 +109,11 @@ export class ProjectObjects {
 
   /** What `up` has created. */
   async owned(): Promise<LiveObject[]> {
-    const lists = allResources.map(async (resource) =>
-      (await this.list(resource)).map((object) => ({ ...object, kind: resource.kind })),
-    );
+    const lists = allResources.map(async (resource) => {
+      // A role that was made for an earlier version may lack CronJobs.
+      const found = await (isScheduled(resource) ? ignoring(this.list(resource), 'Forbidden') : this.list(resource));
+      return (found ?? []).map((object) => ({ ...object, kind: resource.kind }));
+    });
     return (await Promise.all(lists)).flat().filter((object) => this.owns(object));
   }
 
@@ -163,7 +180,7 @@ export class ProjectObjects {
   async delete(objects: readonly LiveObject[]): Promise<void> {
     for (const object of objects) {
       const key = { namespace: this.namespace, name: object.metadata?.name ?? '' };
-      const propagationPolicy = isWorkload(object) ? 'Foreground' : 'Background';
+      const propagationPolicy = hasPods(object) ? 'Foreground' : 'Background';
       const preconditions = { uid: object.metadata?.uid };
       await ignoring(this.client.delete(resourceOf(object), key, { propagationPolicy, preconditions }), 'NotFound');
     }
@@ -212,7 +229,8 @@ export function writtenDigest({ metadata }: LiveObject): string | undefined {
 export function isCurrent(live: LiveObject, manifest: Manifest): boolean {
   const replicasOf = (object: object): unknown => (object as { spec?: { replicas?: number } }).spec?.replicas;
   const isSame = writtenDigest(live) === digestOf(manifest);
-  return isSame && replicasOf(live) === replicasOf(manifest);
+  const isSuspended = isScheduled(live) && (live as DeepReadonly<CronJob>).spec?.suspend === true;
+  return isSame && !isSuspended && replicasOf(live) === replicasOf(manifest);
 }
 
 /** `my_data` and `my-data` have the same claim name, and must not get each other's data. */

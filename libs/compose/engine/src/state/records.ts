@@ -5,8 +5,7 @@ import { resources, type Secret } from '#api';
 import { labelValue, type Manifest, objectName, type ServicePlan } from '#compose';
 import { formatPins, pinAnnotation, readPins } from '#images/pins';
 import { errorMessage, hasReason, ignoring, UserError } from '#machinery';
-import { isWorkload, type ProjectObjects } from './project-objects';
-import { type LiveWorkload } from './service-state';
+import { asJob, hasPods, type ProjectObjects } from './project-objects';
 
 /** Takes the place of the project's label, so that other commands do not load the releases. */
 export const releaseLabel = 'compose.nestor.dev/release-of';
@@ -83,7 +82,10 @@ export async function createRecord(
     if (!isLeftOver) throw error;
     await client.update(resources.secrets, secret);
   });
-  const pins = content.manifests.filter(isWorkload).flatMap(({ spec }: LiveWorkload) => [...readPins(spec?.template)]);
+  const pins = content.manifests
+    .filter(hasPods)
+    .map(asJob)
+    .flatMap(({ spec }) => [...readPins(spec?.template)]);
   try {
     await client.create(resources.configMaps, {
       // The gateways keep these versions of uploaded images.

@@ -1,7 +1,7 @@
 // Decides which images `up` and `run` build, and which versions their pods get.
 import { objectId, type Plan } from '#compose';
 import { type Pins, readLatestUploads, readPins, taggedName } from '#images/pins';
-import { isWorkload, type LiveObject } from '../state/project-objects';
+import { asJob, hasPods, type LiveObject } from '../state/project-objects';
 import { imageIdsOf } from '../state/revisions';
 import { type LiveWorkload } from '../state/service-state';
 import { type Session } from '../state/session';
@@ -47,7 +47,7 @@ export async function chooseImages(
 
 /** The versions that the services with `build` run. If they differ, the version of the service `preferred` counts. */
 function findDeployedPins(plan: Plan, existing: readonly LiveObject[], preferred: string): Pins {
-  const built: LiveWorkload[] = existing.filter((one) => isWorkload(one) && imageIdsOf(one).length > 0);
+  const built: LiveWorkload[] = existing.filter((one) => hasPods(one) && imageIdsOf(one).length > 0).map(asJob);
   const pins = new Map(built.flatMap(({ spec }) => [...readPins(spec?.template)]));
   const service = plan.services.find(({ name }) => name === preferred);
   for (const [image, id] of readPins(service && findLive(existing, service)?.spec?.template))

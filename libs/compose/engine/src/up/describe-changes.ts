@@ -1,11 +1,11 @@
 // The plan of a release, for people and for `-o json`. It names variables, and never their values.
-import { type Secret } from '#api';
+import { type CronJob, type Secret } from '#api';
 import { type Manifest, objectId } from '#compose';
 import { readPins, shortId, taggedName } from '#images/pins';
 import { hostsOf } from '../control/handover';
 import { servicesIn } from '../control/removal';
 import { containersOf, splitDigest } from '../state/image-facts';
-import { isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
+import { asJob, hasPods, isCurrent, isScheduled, type LiveObject, serviceOf } from '../state/project-objects';
 import { type LiveWorkload } from '../state/service-state';
 
 /** On a workload: the variables that were changed without a file, with commas between them. */
@@ -19,8 +19,9 @@ export interface NameChanges {
 
 export interface ServiceChange {
   readonly service: string;
-  /** `update` changes the replicas or update settings. `run` is for a Job. */
-  readonly action: 'create' | 'replace' | 'update' | 'start' | 'run' | 'remove' | 'keep';
+  /** `update` changes the replicas or update settings. `run` is for a Job, and `schedule` for a new or changed CronJob. */
+  readonly action: 'create' | 'replace' | 'update' | 'start' | 'run' | 'schedule' | 'remove' | 'keep';
+  readonly schedule?: string;
   /** With their digests, as far as they are known. */
   readonly images: string;
   readonly previousImages?: string;
@@ -47,15 +48,19 @@ export interface ChangeFacts {
 
 export function describeChanges({ services, objects, existing, gone }: ChangeFacts): ReleasePlan {
   const removed = gone
-    .filter((one) => isWorkload(one) && servicesIn(one).length > 0)
+    .filter((one) => hasPods(one) && servicesIn(one).length > 0)
     .map((workload) => ({ workload, action: 'remove', isUnavailable: false }) as const);
+  const scheduled = objects.filter(isScheduled).map((workload) => {
+    const isKept = existing.some((live) => objectId(live) === objectId(workload) && isCurrent(live, workload));
+    return { workload, action: isKept ? 'keep' : 'schedule', isUnavailable: false } as const;
+  });
   const ending = new Set([...gone, ...objects].map(objectId));
   const before = hostsOf(existing);
   const after = hostsOf([...existing.filter((one) => !ending.has(objectId(one))), ...objects]);
   return {
-    services: [...services, ...removed].map(({ workload, action, isUnavailable }) => {
+    services: [...services, ...scheduled, ...removed].map(({ workload, action, isUnavailable }) => {
       const live = existing.find((one) => objectId(one) === objectId(workload));
-      const hasNewPods = live !== undefined && (action === 'replace' || action === 'run');
+      const hasNewPods = live !== undefined && ['replace', 'run', 'schedule'].includes(action);
       const variables = hasNewPods
         ? compareVariables(readVariables(live, existing), readVariables(workload, [...objects, ...existing]))
         : { added: [], changed: [], removed: [] };
@@ -64,6 +69,7 @@ export function describeChanges({ services, objects, existing, gone }: ChangeFac
       return {
         service: serviceOf(workload) ?? '',
         action,
+        schedule: (workload as CronJob).spec?.schedule,
         images: formatImages(workload),
         previousImages: live && formatImages(live),
         variables,
@@ -93,7 +99,8 @@ export function formatChanges({ services, domains }: ReleasePlan): string[] {
 }
 
 /** `shop (3f2a9c1b7d10), nginx:1.27 (a484819eb602)`, with the versions of uploads and the digests of other images. */
-export function formatImages({ spec }: LiveWorkload): string {
+export function formatImages(workload: LiveObject): string {
+  const { spec } = asJob(workload);
   const images = containersOf(spec?.template).map(({ image = '' }) => {
     const { name, digest = readPins(spec?.template).get(taggedName(image) ?? '') } = splitDigest(image);
     return digest === undefined ? name : `${name} (${shortId(digest)})`;
@@ -101,7 +108,7 @@ export function formatImages({ spec }: LiveWorkload): string {
   return [...new Set(images)].join(', ');
 }
 
-function describeAction({ action, images, previousImages, isUnavailable }: ServiceChange): string {
+function describeAction({ action, schedule, images, previousImages, isUnavailable }: ServiceChange): string {
   const instead = previousImages === undefined || previousImages === images ? '' : ` instead of ${previousImages}`;
   const texts = {
     create: `starts with ${images}`,
@@ -109,6 +116,7 @@ function describeAction({ action, images, previousImages, isUnavailable }: Servi
     replace: `is replaced with ${images}${instead}, and ${isUnavailable ? 'is unavailable' : 'keeps serving'} meanwhile`,
     update: 'gets other replicas or update settings',
     run: `runs ${previousImages === undefined ? '' : 'again '}with ${images}${instead}`,
+    schedule: `runs with ${images}${instead} on the schedule ${schedule}`,
     remove: 'is removed',
     keep: 'is unchanged',
   };
@@ -122,7 +130,8 @@ function formatNames(noun: string, changes: Partial<NameChanges>): string[] {
 }
 
 /** By name, the values in all containers. */
-function readVariables({ spec }: LiveWorkload, objects: readonly LiveObject[]): Map<string, string> {
+function readVariables(workload: LiveObject, objects: readonly LiveObject[]): Map<string, string> {
+  const { spec } = asJob(workload);
   const variables = new Map<string, string>();
   for (const { name, value = '', valueFrom } of containersOf(spec?.template).flatMap(({ env = [] }) => env)) {
     const { name: source, key = '' } = valueFrom?.secretKeyRef ?? {};

@@ -22,8 +22,10 @@ export interface FilesContent {
   readonly files?: readonly string[];
   /** Each comes after those that it depends on. */
   readonly services: readonly PlannedService[];
-  /** The objects that are no services. */
+  /** The objects that are no services, and the CronJobs of scheduled services. */
   readonly objects: readonly Manifest[];
+  /** The services of the CronJobs. */
+  readonly scheduled?: readonly Pick<ServicePlan, 'name' | 'volumeCopy'>[];
   /** The `objectId`s of other objects that stay. */
   readonly declared: readonly string[];
   /** The dependencies of all services of the files, also of those that are not selected. Names are labels. */

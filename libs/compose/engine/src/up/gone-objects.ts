@@ -4,7 +4,7 @@ import { type LiveObject, type ProjectObjects } from '../state/project-objects';
 import { type FilesContent } from './files-content';
 import { memberNames } from './up-flags';
 
-type Wanted = Pick<FilesContent, 'services' | 'objects' | 'dependencies' | 'flags'> & {
+type Wanted = Pick<FilesContent, 'services' | 'scheduled' | 'objects' | 'dependencies' | 'flags'> & {
   readonly declared: Iterable<string>;
 };
 
@@ -14,7 +14,7 @@ export function findGone(objects: ProjectObjects, wanted: Wanted, existing: read
   if (flags.oneOff !== undefined) return [];
   const planned = [...wanted.objects, ...services.map(({ workload }) => workload)].map(objectId);
   const kept = new Set([...planned, ...wanted.declared]);
-  const project = { services: dependencies, selected: services.flatMap(memberNames) };
+  const project = { services: dependencies, selected: [...services, ...(wanted.scheduled ?? [])].flatMap(memberNames) };
   const scope = { objects, project, removesOrphans: flags.removeOrphans === true };
   return selectRemovable(scope, existing, (object) => object.kind === 'Pod' || kept.has(objectId(object)));
 }

@@ -33,8 +33,9 @@ interface InspectionRequest {
 /** What the deployed workloads have recorded. A service of an earlier version has nothing, and so stays as it is until it is replaced. */
 export function readDeployedFacts(services: readonly ServicePlan[], existing: readonly LiveObject[]): FactsByService {
   return new Map(
-    services.flatMap(({ name, workload }) => {
-      const facts = readImageFacts(existing.find((one) => objectId(one) === objectId(workload)));
+    services.flatMap(({ name, workload, schedule }) => {
+      const id = objectId(schedule === undefined ? workload : { ...workload, kind: 'CronJob' });
+      const facts = readImageFacts(existing.find((one) => objectId(one) === id));
       return facts === undefined ? [] : [[name, facts] as const];
     }),
   );

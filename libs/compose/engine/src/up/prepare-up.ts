@@ -22,7 +22,16 @@ import { findGone } from './gone-objects';
 import { findImageVolumes, type ImageVolumes } from './image-volumes';
 import { applyImageFacts, type FactsByService, ImageInspector, readDeployedFacts } from './inspect-images';
 import { Planner } from './planner';
-import { isRecreated, memberNames, pickFlags, type UpRequest, withFlags, withGuests } from './up-flags';
+import { planCronJobs } from './scheduled-services';
+import {
+  isRecreated,
+  keepsDeployedImages,
+  memberNames,
+  pickFlags,
+  type UpRequest,
+  withFlags,
+  withGuests,
+} from './up-flags';
 
 export interface PreparedUp {
   readonly content: FilesContent;
@@ -79,11 +88,19 @@ export async function prepareUp(session: Session, given: Project, flags: UpReque
   } = await (hasNodeInspection ? planWithNodes : planWithLocalImages)(preparation);
 
   planner.reportVisibleValues(plan);
+  const scheduled = plan.services.filter(({ schedule }) => schedule !== undefined);
+  const keepsVersions = request.dryRun === true || request.build === false || keepsDeployedImages(request);
+  const cronJobs = planCronJobs(plan, { pins, uploads, facts: imageFacts, keepsVersions, existing });
+  for (const cronJob of request.oneOff === undefined && target.hasNamespace ? cronJobs : [])
+    await objects.check(cronJob);
   const gone = goneFrom(plan);
   const orphans = existing.filter((one) => isWorkload(one) && !isDeclared(one, project) && !gone.includes(one));
   if (orphans.length > 0 && request.oneOff === undefined)
     warn(undefined, `kept the services ${formatServices(orphans)} of other files; --remove-orphans removes them`);
-  const services = plan.services.map((service) => toPlannedService(service, imageFacts));
+  // `run` takes a scheduled service like any other.
+  const services = plan.services
+    .filter((one) => !scheduled.includes(one) || one.name === request.oneOff)
+    .map((service) => toPlannedService(service, imageFacts));
   const convergence = new Convergence(objects, {
     services,
     existing,
@@ -110,7 +127,8 @@ export async function prepareUp(session: Session, given: Project, flags: UpReque
     type: 'files',
     files: objects.files,
     services,
-    objects: plan.objects,
+    objects: [...plan.objects, ...(request.oneOff === undefined ? cronJobs : [])],
+    scheduled: scheduled.map(({ name, volumeCopy }) => ({ name, volumeCopy })),
     declared: [...plan.declared],
     dependencies,
     pins: [...pins],
