@@ -30,7 +30,7 @@ describe('releases on a server', () => {
     const second = lab.start('bob', 'up -o json', withMigration('two'));
     await second.printed(/Waiting for release 1 of ann/);
     await lab.killControllers();
-    await inDb('touch /data/one');
+    await eventually(() => inDb('touch /data/one'), START_MS);
     expect([await again.exitCode, again.output]).toEqual([0, expect.stringContaining('Release 1 deployed')]);
     expect([await second.exitCode, second.output]).toEqual([0, expect.any(String)]);
     expect(JSON.parse(second.stdout)).toMatchObject({

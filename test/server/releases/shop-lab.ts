@@ -84,9 +84,9 @@ export class ShopLab {
     await eventually(async () => expect(await this.servers.sh(LAPTOP, visit)).toBe(`${text}\n`), 30_000);
   }
 
-  /** On one server, the store and the gateway share that process, so clients lose their connections too. */
+  /** Until it first fails, the store and the gateway share that process, so clients lose their connections too. */
   async killControllers(): Promise<void> {
-    await eventually(() => this.onServer("pkill -KILL -f '[r]un control-plane'"), START_MS);
+    await eventually(() => this.onServer("pkill -KILL -f '[r]un (control-plane|.*release-controller)'"), START_MS);
   }
 
   private file(name: string): string {

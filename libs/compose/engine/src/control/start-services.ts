@@ -125,7 +125,10 @@ export class ServiceStarter {
       this.reported.set(name, success);
       this.observer.say(`Service ${name} ${success}`);
     }
-    if (this.done.has(name)) return;
+    const awaitsEnd = (one: Startable['dependencies'][number]): boolean =>
+      one.name === name && one.condition === 'service_completed_successfully';
+    const isStillAwaited = success !== 'has completed' && this.services.some((one) => one.dependencies.some(awaitsEnd));
+    if (this.done.has(name) || isStillAwaited) return;
     this.done.add(name);
     await this.options.onProgress?.(name, 'Done');
   }
