@@ -17,7 +17,7 @@ export interface StartOptions {
   readonly warn: Warn;
   /** For a release that goes on: the services that it has started, each with whether it has reached the goal. */
   readonly alreadyStarted?: ReadonlyMap<string, boolean>;
-  /** Called when a service's workload has been written, and when it has reached the goal. */
+  /** Called when a service's workload has been written, after each line about it, and when it has reached the goal. */
   readonly onProgress?: (service: string, state: 'Running' | 'Done') => Promise<void>;
 }
 
@@ -121,16 +121,17 @@ export class ServiceStarter {
 
   private async reportSuccess(name: string): Promise<void> {
     const success = this.states.get(name)?.phase === 'completed' ? 'has completed' : 'is running';
-    if (this.options.goal !== 'started' && this.reported.has(name) && this.reported.get(name) !== success) {
+    const isNews = this.options.goal !== 'started' && this.reported.has(name) && this.reported.get(name) !== success;
+    if (isNews) {
       this.reported.set(name, success);
       this.observer.say(`Service ${name} ${success}`);
     }
     const awaitsEnd = (one: Startable['dependencies'][number]): boolean =>
       one.name === name && one.condition === 'service_completed_successfully';
-    const isStillAwaited = success !== 'has completed' && this.services.some((one) => one.dependencies.some(awaitsEnd));
-    if (this.done.has(name) || isStillAwaited) return;
-    this.done.add(name);
-    await this.options.onProgress?.(name, 'Done');
+    const isDone = success === 'has completed' || !this.services.some((one) => one.dependencies.some(awaitsEnd));
+    if (!isNews && isDone === this.done.has(name)) return;
+    if (isDone) this.done.add(name);
+    await this.options.onProgress?.(name, isDone ? 'Done' : 'Running');
   }
 
   private async start({ name, dependencies, start }: Startable, order: StartOrder): Promise<void> {
