@@ -2,18 +2,9 @@ import { PassThrough } from 'node:stream';
 import { Controller, Param, Post, Req, Res } from '@nestjs/common';
 import { type FastifyReply, type FastifyRequest } from 'fastify';
 import { type ClusterAccess, createKubeconfigClient } from '#client';
-import type { Reporter } from '#compose/engine';
+import type { Reporter, Session as ComposeSession } from '#compose/engine';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
-import {
-  ApiError,
-  badRequest,
-  errorMessage,
-  isObject,
-  isValidLabelValue,
-  PeriodicTask,
-  unauthorized,
-  UserError,
-} from '#machinery';
+import { ApiError, errorMessage, PeriodicTask, unauthorized, UserError } from '#machinery';
 import { PlanChangedError } from '#plans';
 import type { Progress } from '#servers-api';
 import { ApiServers } from '../cluster/api-servers';
@@ -22,10 +13,10 @@ import { type Session } from '../sessions/session';
 import { SessionFinder } from '../sessions/session-finder';
 import { SessionStreams } from '../sessions/session-streams';
 import { CurrentSession } from '../sessions/session.guard';
-
-type Target = Record<'namespace' | 'project' | 'action', string>;
+import { type ActionTarget, type ComposeAction, parseAction } from './compose-action';
 
 const KEEP_ALIVE_MS = 15_000;
+const WAIT_TIMEOUT_SECONDS = 600;
 
 @Controller('api/compose')
 export class ComposeController {
@@ -36,18 +27,21 @@ export class ComposeController {
     @InjectDependencies() private readonly dependencies: ControllerDependencies,
   ) {}
 
-  /** Responds with a `Progress` on each line. The action outlives the request, but not the session. */
+  /**
+   * Responds with a `Progress` on each line. The action outlives the request, but not the session. A release that the cluster's
+   * release controller carries out outlives both.
+   */
   @Post(':namespace/:project/:action')
   async act(
     @CurrentSession() { id }: Session,
     @JsonBody() body: unknown,
-    @Param() target: Target,
+    @Param() target: ActionTarget,
     @Req() request: FastifyRequest,
     @Res() reply: FastifyReply,
   ): Promise<void> {
     const { clock, logger } = this.dependencies;
-    const { services, ...options } = parseOptions(target, body);
-    const engine = await import('#compose/engine');
+    const action = parseAction(target, body);
+    const { ProjectObjects } = await import('#compose/engine');
     const access = await this.findAccess(request);
     const client = createKubeconfigClient(access, { userAgent: 'nestor-dashboard' });
     const remove = this.streams.add(id, () => void client.close());
@@ -57,15 +51,14 @@ export class ComposeController {
     };
     const keepAlive = new PeriodicTask(clock, KEEP_ALIVE_MS, async () => send({}));
     const reporter = createReporter(send);
-    const objects = new engine.ProjectObjects(client, clock, target.project, target.namespace);
+    const objects = new ProjectObjects(client, clock, target.project, target.namespace);
     const source = { cwd: '/', env: {}, projectName: target.project, warn: reporter.warn };
     const prompt = { offer: (planDigest: string) => send({ planDigest }) };
     const session = { cluster: { client, access }, objects, reporter, source, prompt };
     void reply.type('application/x-ndjson').send(lines);
     keepAlive.start();
     try {
-      if (target.action === 'rollback') await engine.rollback(session, { ...options, waitTimeout: 600 });
-      else await engine.restart(session, services, { ...options, deps: true });
+      await runAction(session, action);
       send({ done: true });
     } catch (err) {
       if (!(err instanceof UserError || err instanceof ApiError)) logger.error({ err, ...target }, 'internal error');
@@ -86,23 +79,21 @@ export class ComposeController {
   }
 }
 
-function parseOptions({ namespace, project, action }: Target, body: unknown) {
-  if (action !== 'restart' && action !== 'rollback') throw badRequest('the action must be restart or rollback');
-  if ([namespace, project].some((name) => name === '' || isValidLabelValue(name).length > 0))
-    throw badRequest('the name of the namespace or project is invalid');
-  if (!isObject(body)) throw badRequest('the body must be an object');
-  const { dryRun = false, jobs = true, release, service = '', planDigest } = body;
-  const fields =
-    action === 'rollback' ? ['dryRun', 'planDigest', 'release', 'jobs'] : ['dryRun', 'planDigest', 'service'];
-  if (Object.keys(body).some((key) => !fields.includes(key))) throw badRequest(`the fields are ${fields.join(', ')}`);
-  if (typeof dryRun !== 'boolean' || typeof jobs !== 'boolean' || typeof service !== 'string')
-    throw badRequest('dryRun and jobs must be booleans, and service must be a string');
-  if (planDigest !== undefined && typeof planDigest !== 'string') throw badRequest('planDigest must be a string');
-  if (action === 'rollback' && !Number.isInteger(release)) throw badRequest('a rollback needs the number release');
-  return { dryRun, planDigest, jobs, services: service ? [service] : [], release: release as number | undefined };
+async function runAction(session: ComposeSession, options: ComposeAction): Promise<void> {
+  const engine = await import('#compose/engine');
+  switch (options.action) {
+    case 'restart':
+      return engine.restart(session, options.services, { ...options, deps: true });
+    case 'rollback':
+      return engine.rollback(session, { ...options, waitTimeout: WAIT_TIMEOUT_SECONDS });
+    case 'set-variable':
+      return engine.setVariable(session, { ...options, waitTimeout: WAIT_TIMEOUT_SECONDS });
+    case 'cancel':
+      return engine.cancel(session, options);
+  }
 }
 
-/** Neither action builds images or copies the output of containers. */
+/** No action builds images or copies the output of containers. */
 function createReporter(send: (progress: Progress) => void): Reporter {
   return {
     say: (text) => send({ text }),

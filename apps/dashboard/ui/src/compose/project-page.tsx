@@ -1,9 +1,10 @@
 import { useState } from 'react';
-import type * as api from '#api';
-import { findType } from '../cluster';
+import type { Release } from '#compose/releases';
+import { findType, useRediscovery } from '../cluster';
 import { Age, Check, Notice, Section, SelectField, Spinner, Status } from '../components';
 import { useDashboardApi } from '../dashboard-api';
 import { defineMessages, useMessages } from '../i18n';
+import { type KubernetesObject } from '../kubernetes';
 import { useCluster, useFeed } from '../kubernetes-react';
 import { OperationDialog, RowTable } from '../operations';
 import { type ProjectAddress, projectPath } from '../router';
@@ -12,8 +13,23 @@ import { LogViewer } from '../tools';
 import { ActionButton } from '../tools/actions/object-actions';
 import { RequestError } from '../tools/common/request-error';
 import { shortUserName } from '../user-name';
-import { projectLabel } from './projects';
+import { CancelDialog, VariableDialog } from './project-dialogs';
+import { JobsSection, VariablesSection, VolumesSection } from './project-sections';
+import { listHosts, projectLabel } from './projects';
 import { ServiceTable, useProjects } from './projects-page';
+import { ReleaseProgress } from './release-progress';
+import { Commit, ReleaseStatus } from './release-status';
+import {
+  findLastFailure,
+  formatRelease,
+  isUnderWay,
+  mergeReleases,
+  readProjectName,
+  releaseLabel,
+  releaseResource,
+  type ReleaseRow,
+  sortReleases,
+} from './releases';
 
 const messages = defineMessages({
   en: {
@@ -29,8 +45,7 @@ const messages = defineMessages({
     age: 'Age',
     author: 'Author',
     status: 'Status',
-    deployed: 'Deployed',
-    failed: 'Failed',
+    commit: 'Commit',
     images: 'Images',
     actions: 'Actions',
     restart: 'Restart',
@@ -53,8 +68,7 @@ const messages = defineMessages({
     age: '存在时间',
     author: '作者',
     status: '状态',
-    deployed: '已部署',
-    failed: '失败',
+    commit: '提交',
     images: '镜像',
     actions: '操作',
     restart: '重启',
@@ -66,26 +80,32 @@ const messages = defineMessages({
   },
 });
 
+type OpenDialog =
+  | { action: 'restart' | 'rollback'; release?: number; jobs?: boolean; service?: string }
+  | { action: 'set-variable'; service: string; names: string[] }
+  | { action: 'cancel'; release: Release };
+
 /** One project of `nestor compose`. */
 export function ProjectPage({ namespace, name }: ProjectAddress) {
   const t = useMessages(messages);
   usePageTitle(`${name} · Compose`);
   const client = useDashboardApi();
   const { discovery, feeds } = useCluster();
-  const [open, setOpen] = useState<{
-    action: 'restart' | 'rollback';
-    release?: number;
-    jobs?: boolean;
-    service?: string;
-  }>();
+  const rediscover = useRediscovery();
+  const [open, setOpen] = useState<OpenDialog>();
   const select = (resource: string, label: string) => {
     const type = findType(discovery, resource);
     return type && feeds.objects(type, { namespace, labelSelector: `${label}=${name}` });
   };
   const found = useProjects({ namespace, labelSelector: `${projectLabel}=${name}` });
-  const records = useFeed(select('configmaps', 'compose.nestor.dev/release-of'));
+  const records = useFeed(select('configmaps', releaseLabel));
   const ingresses = useFeed(select('ingresses.networking.k8s.io', projectLabel));
-  const error = found.error ?? records?.error ?? ingresses?.error;
+  const claims = useFeed(select('persistentvolumeclaims', projectLabel));
+  const releaseType = findType(discovery, releaseResource);
+  const releaseFeed = useFeed(releaseType && feeds.objects<Release & KubernetesObject>(releaseType, { namespace }));
+  // A user who may not read Releases still sees the records.
+  const releaseError = releaseFeed?.phase === 'failed' ? undefined : releaseFeed?.error;
+  const error = found.error ?? records?.error ?? ingresses?.error ?? releaseError;
   if (error && !open)
     return (
       <div className="object-page">
@@ -93,16 +113,23 @@ export function ProjectPage({ namespace, name }: ProjectAddress) {
         <RequestError error={error} />
       </div>
     );
-  if (found.isLoading || records?.phase === 'loading') return <Spinner label={t.loading} isPage />;
+  const isLoading = found.isLoading || records?.phase === 'loading' || releaseFeed?.phase === 'loading';
+  if (isLoading && !open) return <Spinner label={t.loading} isPage />;
 
   const [services] = found.projects.values();
-  const hosts = (ingresses?.items ?? []).flatMap(({ spec }: api.Ingress) => spec?.tls?.[0]?.hosts ?? []);
-  const releases = (records?.items ?? []).map(({ data = {} }: api.ConfigMap) => data);
-  releases.sort((a, b) => Number(b['number']) - Number(a['number']));
-  const latest = releases[0]?.['number'];
-  const showStatus = ({ number, status }: Record<string, string>) => {
-    if (status === 'failed') return <Status tone="danger">{t.failed}</Status>;
-    return services && number === latest ? <Status tone="success">{t.current}</Status> : t.deployed;
+  const hosts = listHosts(ingresses?.items ?? []);
+  const releases = sortReleases(releaseFeed?.items.filter((one) => readProjectName(one) === name) ?? []);
+  const rows = mergeReleases(records?.items ?? [], releases);
+  const failure = findLastFailure(releases);
+  // The engine changes variables only in a project that has a release to return to.
+  const hasDeployedRecord = rows.some(({ hasRecord, phase }) => hasRecord && phase === 'Deployed');
+  const showStatus = (row: ReleaseRow) =>
+    services && row.isCurrent ? <Status tone="success">{t.current}</Status> : <ReleaseStatus release={row} />;
+  const project = { namespace, name };
+  const close = (): void => {
+    setOpen(undefined);
+    // A cluster's first Release installs the resource.
+    if (releaseType === undefined) void rediscover();
   };
   const access = { verb: 'update', group: 'apps', resource: 'deployments', namespace };
   // The logs are those of a Service that selects all pods of the project.
@@ -116,6 +143,14 @@ export function ProjectPage({ namespace, name }: ProjectAddress) {
         <span className="spacer" />
         {services && <ActionButton label={t.restart} access={access} run={() => setOpen({ action: 'restart' })} />}
       </div>
+      {releases.filter(isUnderWay).map((release) => (
+        <ReleaseProgress
+          key={release.metadata?.uid}
+          release={release}
+          onCancel={() => setOpen({ action: 'cancel', release })}
+        />
+      ))}
+      {failure?.isResolved === false && <ReleaseProgress release={failure.release} />}
       <Section title={t.services}>
         {services ? <ServiceTable services={services} /> : <Notice kind="empty" title={t.gone} />}
       </Section>
@@ -130,28 +165,40 @@ export function ProjectPage({ namespace, name }: ProjectAddress) {
       )}
       <Section title={t.releases}>
         <RowTable
-          rows={releases}
-          rowKey={({ number = '' }) => number}
+          rows={rows}
+          rowKey={({ key }) => key}
           empty={t.noReleases}
           columns={[
-            [t.release, ({ number, command }) => `#${number} ${command}`],
+            [t.release, formatRelease],
             [t.age, ({ time }) => <Age since={time} />],
-            [t.author, ({ author = '' }) => shortUserName(author)],
+            [t.author, ({ author }) => shortUserName(author)],
+            [t.commit, ({ git }) => <Commit git={git} />],
             [t.status, showStatus],
-            [t.images, ({ images }) => images?.split('\n').map((line) => <div key={line}>{line}</div>)],
+            [t.images, ({ images }) => images.split('\n').map((line) => <div key={line}>{line}</div>)],
             [
               t.actions,
-              ({ number }) => (
-                <ActionButton
-                  label={number === latest ? t.reapply : t.returnTo}
-                  access={access}
-                  run={() => setOpen({ action: 'rollback', release: Number(number), jobs: true })}
-                />
-              ),
+              ({ number, hasRecord, isCurrent }) =>
+                hasRecord && (
+                  <ActionButton
+                    label={isCurrent ? t.reapply : t.returnTo}
+                    access={access}
+                    run={() => setOpen({ action: 'rollback', release: number, jobs: true })}
+                  />
+                ),
             ],
           ]}
         />
       </Section>
+      {failure?.isResolved && <ReleaseProgress release={failure.release} />}
+      {services && hasDeployedRecord && (
+        <VariablesSection
+          services={services}
+          access={access}
+          onChange={(service, names) => setOpen({ action: 'set-variable', service, names })}
+        />
+      )}
+      {claims && <VolumesSection claims={claims} />}
+      {services && <JobsSection services={services} />}
       {services && serviceType && (
         <Section title={t.logs}>
           <div className="section-note">
@@ -159,17 +206,21 @@ export function ProjectPage({ namespace, name }: ProjectAddress) {
           </div>
         </Section>
       )}
-      {open && (
+      {open?.action === 'set-variable' && (
+        <VariableDialog project={project} service={open.service} names={open.names} onClose={close} />
+      )}
+      {open?.action === 'cancel' && <CancelDialog project={project} release={open.release} onClose={close} />}
+      {(open?.action === 'restart' || open?.action === 'rollback') && (
         <OperationDialog
           title={`${t[open.action]} ${name}`}
           submit={t[open.action]}
           client={client}
-          path={`${projectPath({ namespace, name })}/${open.action}`}
+          path={`${projectPath(project)}/${open.action}`}
           body={{ release: open.release, jobs: open.jobs, service: open.service || undefined }}
           hasPlan
           plansAtOnce
           confirmName={open.action === 'rollback' ? name : undefined}
-          onClose={() => setOpen(undefined)}
+          onClose={close}
         >
           {open.jobs !== undefined && (
             <Check label={t.jobs} isChecked={open.jobs} onChange={(jobs) => setOpen({ ...open, jobs })} />

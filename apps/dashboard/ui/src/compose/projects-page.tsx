@@ -7,7 +7,7 @@ import { TabLink } from '../resource-list';
 import { Link, objectPath, projectPath } from '../router';
 import { usePageTitle } from '../router/page-title';
 import { RequestError } from '../tools/common/request-error';
-import { type ComposeService, groupProjects, projectLabel } from './projects';
+import { type ComposeService, groupProjects, projectLabel, workloadResources } from './projects';
 
 const messages = defineMessages({
   en: {
@@ -31,8 +31,6 @@ const messages = defineMessages({
     actions: '操作',
   },
 });
-
-const workloadResources = ['deployments.apps', 'daemonsets.apps', 'jobs.batch'];
 
 /** The projects of `nestor compose`. */
 export function ProjectsPage() {

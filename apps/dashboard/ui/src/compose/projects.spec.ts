@@ -20,3 +20,22 @@ it.each([
     expect(projects.get('shop')).toMatchObject([{ state }]);
   },
 );
+
+it.each([
+  [
+    '[{"service":"web","container":"web"},{"service":"side_car","container":"side-car"}]',
+    { web: ['A', 'B'], side_car: ['C'] },
+  ],
+  ['[null]', { web: ['A', 'B'] }],
+])('lists the names of variables for each service of a pod with the members %s', (members, expected) => {
+  const template = {
+    metadata: { annotations: { 'compose.nestor.dev/members': members } },
+    spec: {
+      containers: [{ name: 'web', env: [{ name: 'B', value: 'hunter2' }, { name: 'A' }] }],
+      initContainers: [{ name: 'side-car', env: [{ name: 'C' }] }],
+    },
+  };
+  const metadata = { namespace: 'shop', name: 'web', labels: { [projectLabel]: 'shop' } };
+  const projects = groupProjects([{ resource: 'deployments.apps', object: { metadata, spec: { template } } }], [], []);
+  expect(projects.get('shop')?.[0]?.variables).toEqual(new Map(Object.entries(expected)));
+});

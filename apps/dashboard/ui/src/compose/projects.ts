@@ -4,21 +4,30 @@ import { hasStaleStatus } from '../pod-status';
 export const projectLabel = 'compose.nestor.dev/project';
 const serviceLabel = 'compose.nestor.dev/service';
 const roleLabel = 'compose.nestor.dev/role';
+const membersAnnotation = 'compose.nestor.dev/members';
+
+export const workloadResources = ['deployments.apps', 'daemonsets.apps', 'jobs.batch'];
 
 export interface Workload {
   resource: string;
-  object: { metadata?: api.Pod['metadata']; spec?: { template?: api.PodTemplateSpec } };
+  object: { metadata?: api.Pod['metadata']; spec?: { template?: api.PodTemplateSpec }; status?: api.JobStatus };
 }
+
+export type ServiceState = 'Running' | 'NotReady' | 'Unknown' | 'Pending' | 'Completed' | 'Failed' | 'Stopped';
 
 export interface ComposeService {
   name: string;
   project: { namespace: string; name: string };
   workload: { resource: string; namespace: string | undefined; name: string };
-  state: 'Running' | 'NotReady' | 'Unknown' | 'Pending' | 'Completed' | 'Failed' | 'Stopped';
+  state: ServiceState;
   runningPod: string | undefined;
   /** As `docker compose ps` prints them, without the address. */
   ports: string[];
   dependencies: string[];
+  /** The names of the variables by service, also for the services that share this one's pod. */
+  variables: Map<string, string[]>;
+  /** Only for a service that runs once. */
+  job: { state: ServiceState; startedAt: string | undefined; failure: string | undefined } | undefined;
 }
 
 const labelOf = ({ metadata }: api.PodTemplateSpec, label: string): string | undefined => metadata?.labels?.[label];
@@ -38,22 +47,62 @@ export function groupProjects(
       [projectLabel, serviceLabel].every((label) => metadata?.labels?.[label] === labels[label]);
     const own = pods.filter(isOwn);
     const replicas = own.filter((pod) => labelOf(pod, roleLabel) === undefined);
+    const state = computeState(replicas);
     const service = {
       name: labels[serviceLabel] ?? name,
       project: { namespace: namespace ?? '', name: labels[projectLabel] ?? '' },
       workload: { resource, namespace, name },
-      state: computeState(replicas),
+      state,
       runningPod: replicas.find((pod) => isRunning(pod) && !hasStaleStatus(pod))?.metadata?.name,
       ports: replicas.some(isRunning) ? publishedPorts(own.filter(isRunning), services.filter(isOwn)) : [],
       dependencies: annotations['compose.nestor.dev/depends-on']?.split(',') ?? [],
+      variables: listVariables(labels[serviceLabel] ?? name, object.spec?.template),
+      job: resource === 'jobs.batch' ? describeJob(object.status, state) : undefined,
     };
-    const title = labels[projectLabel] === namespace ? `${namespace}` : `${labels[projectLabel]} (${namespace})`;
+    const title = projectTitle(service.project);
     projects.set(
       title,
       [...(projects.get(title) ?? []), service].sort((a, b) => a.name.localeCompare(b.name)),
     );
   }
   return projects;
+}
+
+export function projectTitle({ namespace, name }: ComposeService['project']): string {
+  return name === namespace ? name : `${name} (${namespace})`;
+}
+
+export function listHosts(ingresses: readonly api.Ingress[]): string[] {
+  return [...new Set(ingresses.flatMap(({ spec }) => spec?.tls?.[0]?.hosts ?? []))];
+}
+
+/** The conditions of a Job outlast its pods, so they count first. */
+function describeJob(status: api.JobStatus | undefined, podState: ServiceState): ComposeService['job'] {
+  const findCondition = (type: string) => status?.conditions?.find((one) => one.type === type && one.status === 'True');
+  const startedAt = status?.startTime;
+  if (findCondition('Complete')) return { state: 'Completed', startedAt, failure: undefined };
+  const failed = findCondition('Failed');
+  return { state: failed ? 'Failed' : podState, startedAt, failure: failed?.message };
+}
+
+function listVariables(service: string, template: api.PodTemplateSpec = {}): Map<string, string[]> {
+  const containers = [...(template.spec?.containers ?? []), ...(template.spec?.initContainers ?? [])];
+  const members = readMembers(template) ?? [{ service, container: containers[0]?.name }];
+  const listNames = (container: string | undefined): string[] =>
+    (containers.find(({ name }) => name === container)?.env ?? []).map(({ name }) => name).sort();
+  return new Map(members.map((member) => [member.service, listNames(member.container)]));
+}
+
+/** Undefined unless several services share the pod. A damaged annotation in one project must not break the overview of all. */
+function readMembers({ metadata }: api.PodTemplateSpec): { service: string; container: string }[] | undefined {
+  const text = metadata?.annotations?.[membersAnnotation];
+  if (text === undefined) return undefined;
+  try {
+    const members = JSON.parse(text) as Record<string, unknown>[];
+    return members.map(({ service, container }) => ({ service: String(service), container: String(container) }));
+  } catch {
+    return undefined;
+  }
 }
 
 function isRunning({ status }: api.Pod): boolean {

@@ -2,6 +2,7 @@ import { type ReactNode } from 'react';
 import { hasOutage, OverviewCauses, useCauses } from '../causes';
 import { Notice } from '../components';
 import { useNamespace } from '../cluster';
+import { ProjectsCard } from '../compose/projects-card';
 import { defineMessages, useMessages } from '../i18n';
 import { Link, listPath } from '../router';
 import { usePageTitle } from '../router/page-title';
@@ -75,6 +76,7 @@ export function OverviewPage() {
       </div>
       <OverviewCauses causes={causes} />
       <Safety namespace={namespace} />
+      <ProjectsCard isOutdated={isOutdated} />
       {content}
     </div>
   );

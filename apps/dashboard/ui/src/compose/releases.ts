@@ -1,0 +1,124 @@
+// The rules of `listReleases` in #compose/engine, on objects that the page watches. The engine itself does not run in a browser.
+import type { ConfigMap } from '#api';
+import type { GitState, Release, ReleasePhase } from '#compose/releases';
+
+export const releaseLabel = 'compose.nestor.dev/release-of';
+/** Only a cluster of servers has this resource, and only after its first release. */
+export const releaseResource = 'releases.compose.nestor.dev';
+
+/** A record, a Release, or both. */
+export interface ReleaseRow {
+  key: string;
+  /** Absent for a release that waits, or that has ended without a record. */
+  number: number | undefined;
+  time: string | undefined;
+  author: string;
+  phase: ReleasePhase | 'Unknown';
+  command: string;
+  images: string;
+  git: GitState | undefined;
+  returnedTo: number | undefined;
+  /** Only a release with a record can be the target of a rollback. */
+  hasRecord: boolean;
+  /** Whether this is the release that serves. */
+  isCurrent: boolean;
+}
+
+export const readPhase = ({ status }: Release): ReleasePhase => status?.phase ?? 'Waiting';
+
+export const isUnderWay = (release: Release): boolean =>
+  ['Waiting', 'Running', 'Returning'].includes(readPhase(release));
+
+/** As the labels of the project's objects have it. */
+export const readProjectName = ({ metadata, spec }: Release): string =>
+  metadata?.labels?.[releaseLabel] ?? spec.project;
+
+/** Oldest first, which is the order in which the controller takes them. */
+export function sortReleases(releases: readonly Release[]): Release[] {
+  const submittedAt = ({ metadata, spec }: Release) =>
+    Date.parse(spec.submittedAt ?? metadata?.creationTimestamp ?? '');
+  return releases.toSorted((a, b) => submittedAt(a) - submittedAt(b));
+}
+
+/**
+ * The releases of one project, newest first.
+ * @param releases oldest first
+ */
+export function mergeReleases(configMaps: readonly ConfigMap[], releases: readonly Release[]): ReleaseRow[] {
+  const records = configMaps.map(({ data = {} }) => data).sort((a, b) => Number(a['number']) - Number(b['number']));
+  const isRecorded = ({ metadata }: Release): boolean => records.some(({ id }) => id === metadata?.uid);
+  const lastRecorded = releases.findLastIndex(isRecorded);
+  const since = releases.filter((one, index) => !isRecorded(one) && (index > lastRecorded || isUnderWay(one)));
+  // A release that has stopped halfway without a record leaves a mixture of two.
+  const lastEnded = since.findLast((one) => !isUnderWay(one) && one.status?.rollout !== undefined)?.status;
+  const isMixed = lastEnded?.number !== undefined || ['Replaced', 'Interrupted'].includes(lastEnded?.phase ?? '');
+  const last = records.at(-1);
+  const current = last?.['status'] === 'deployed' ? last['number'] : last?.['returnedTo'];
+  const recorded = records.map((record): ReleaseRow => {
+    const release = releases.find(({ metadata }) => metadata?.uid === record['id']);
+    return {
+      ...readRecord(record, release),
+      isCurrent: current !== undefined && !isMixed && record['number'] === current,
+    };
+  });
+  const others = since.filter((one) => readPhase(one) !== 'Unchanged').map(describeRelease);
+  return [...recorded, ...others].reverse();
+}
+
+function readRecord(record: Readonly<Record<string, string>>, release: Release | undefined) {
+  const { number, time, author = '', status, command = '', images = '', commit, subject = '', returnedTo } = record;
+  return {
+    key: `record ${number}`,
+    number: Number(number),
+    time,
+    // Members can edit a record, but not the author of a Release.
+    author: release?.spec.author?.username ?? author,
+    phase: readRecordPhase(status),
+    command,
+    images,
+    git: commit === undefined ? undefined : { commit, subject, isDirty: record['isDirty'] === 'true' },
+    returnedTo: returnedTo === undefined ? undefined : Number(returnedTo),
+    hasRecord: true,
+  };
+}
+
+function readRecordPhase(status: string | undefined): ReleaseRow['phase'] {
+  if (status === 'deployed') return 'Deployed';
+  return status === 'failed' ? 'Failed' : 'Unknown';
+}
+
+export function describeRelease(release: Release): ReleaseRow {
+  const { metadata, spec, status } = release;
+  return {
+    key: `release ${metadata?.name}`,
+    number: status?.number,
+    time: metadata?.creationTimestamp,
+    author: spec.author?.username ?? '',
+    phase: readPhase(release),
+    command: spec.command,
+    images: spec.images ?? '',
+    git: spec.git,
+    returnedTo: status?.returnedTo,
+    hasRecord: false,
+    isCurrent: false,
+  };
+}
+
+/** `#7 up web`, or only the command while the release has no number. */
+export function formatRelease({ number, command }: ReleaseRow): string {
+  return number === undefined ? command : `#${number} ${command}`;
+}
+
+/**
+ * The last release that has failed or was ended halfway. `isResolved` says that a later one has succeeded.
+ * @param releases oldest first
+ */
+export function findLastFailure(releases: readonly Release[]): { release: Release; isResolved: boolean } | undefined {
+  const index = releases.findLastIndex((one) => {
+    const wasCancelledHalfway = readPhase(one) === 'Cancelled' && one.status?.rollout !== undefined;
+    return wasCancelledHalfway || ['Failed', 'Interrupted'].includes(readPhase(one));
+  });
+  const release = releases[index];
+  const isResolved = releases.slice(index + 1).some((one) => readPhase(one) === 'Deployed');
+  return release && { release, isResolved };
+}
