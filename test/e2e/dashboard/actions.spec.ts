@@ -2,6 +2,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Page } from 'playwright-core';
+import type { ReleaseStatus } from '#compose/releases';
 import { eventually } from '../../tools/eventually';
 import { violations } from './accessibility';
 import { DashboardLab } from './dashboard';
@@ -113,6 +114,9 @@ describe('actions of the dashboard', () => {
     for (const user of [viewer, stranger]) {
       expect(await post(user, 'rollback', { release: 1 })).toMatch(/"error":.*is forbidden/);
       expect(await post(user, 'restart', {})).toMatch(/"error":.*is forbidden/);
+      expect(await post(user, 'set-variable', { service: 'web', name: 'KEY', value: '' })).toMatch(
+        /"error":.*is forbidden/,
+      );
     }
     expect(await post(member, 'restart', { dryrun: true })).toContain('BadRequest');
     expect(await post(member, 'rollback', { release: 1, jobs: 'false' })).toContain('BadRequest');
@@ -123,7 +127,7 @@ describe('actions of the dashboard', () => {
     await member.getByRole('row', { name: /#2 up.*Current.*Apply again/ }).waitFor();
     await member.getByRole('row', first).getByRole('button', { name: 'Roll back to this' }).click();
     const dialog = member.getByRole('dialog');
-    await dialog.getByText('web is replaced with shop:1, and keeps serving').waitFor();
+    await dialog.getByText('web is replaced with shop:1 instead of shop:2, and keeps serving').waitFor();
     expect(await readImages()).toBe('shop:2 shop:2');
     await dialog.getByLabel('Type shop to confirm').fill('shop');
     await dialog.getByRole('button', { name: 'Roll back' }).click();
@@ -151,9 +155,154 @@ describe('actions of the dashboard', () => {
     await dialog.getByRole('button', { name: 'Restart' }).waitFor();
     expect(await dialog.getByRole('log').textContent()).toMatch(/^web restarts.*\nVolumes/);
     expect(await post(member, 'restart', { service: 'wob' })).toMatch(/"error":.*wob/);
+    for (const user of [viewer, stranger]) await lab.navigate(user, '/');
+    await viewer.getByRole('row', { name: /^shop shop.test .*#4 rollback 2/ }).waitFor();
+    await stranger.getByRole('link', { name: 'Pods ready 0 of 0' }).waitFor();
+    expect(await stranger.getByRole('region', { name: 'Compose projects' }).count()).toBe(0);
     await Promise.all([member, viewer, stranger].map((user) => user.context().close()));
     await cluster.nestor('compose', '-p', 'shop', 'down');
   }, 180_000);
+
+  it('lists a Compose project on the overview, and sets and removes a variable without showing its value', async () => {
+    const { cluster } = lab;
+    const file = join(cluster.home, 'wiki.json');
+    const remote = ['--kubeconfig', cluster.kubeconfig, '--data-dir', join(cluster.home, 'none')];
+    const web = {
+      image: 'wiki',
+      depends_on: { migrate: { condition: 'service_completed_successfully' } },
+      environment: { KEY: 'old-password' },
+      volumes: ['pages:/pages'],
+      'x-nestor': { domain: 'wiki.test', port: 80 },
+    };
+    const services = { migrate: { image: 'wiki' }, web };
+    writeFileSync(file, JSON.stringify({ name: 'wiki', services, volumes: { pages: {} } }));
+    await cluster.nestor('compose', '-f', file, 'up', ...remote);
+    rmSync(file);
+    await visit('/');
+    const summary = page.getByRole('row', { name: /^wiki wiki.test Running #1 up.*Deployed/ });
+    await summary.waitFor();
+    expect(await violations(page)).toEqual([]);
+    await summary.getByRole('link', { name: 'wiki', exact: true }).click();
+    const rowOf = (section: string, name: RegExp) =>
+      page.getByRole('region', { name: section }).getByRole('row', { name });
+    await rowOf('Volumes', /^pages Bound/).waitFor();
+    await rowOf('Jobs', /^migrate Completed/).waitFor();
+
+    const dialog = page.getByRole('dialog');
+    const deploy = async (plan: string): Promise<void> => {
+      await inDialog('Show plan').click();
+      await dialog.getByText(plan).waitFor();
+      expect(await page.locator('body').innerText()).not.toContain('-password');
+      await inDialog('Deploy').click();
+      await dialog.getByText('Done', { exact: true }).waitFor();
+      expect(await page.content()).not.toContain('-password');
+      await page.keyboard.press('Escape');
+    };
+    const read = (object: string, path: string) =>
+      cluster.kubectl('get', '-n', 'wiki', object, '-o', `jsonpath={${path}}`);
+    await rowOf('Variables', /^web KEY /)
+      .getByRole('button')
+      .click();
+    await dialog.getByLabel('Name').fill('TOKEN');
+    await dialog.getByLabel('New value').fill('new-password');
+    await deploy('added variable: TOKEN');
+    const secret = await read('deployment/web', '..env[0].valueFrom.secretKeyRef.name');
+    expect(atob(await read(`secret/${secret}`, '.data.TOKEN'))).toBe('new-password');
+    await rowOf('Releases', /^#2 set web TOKEN.*Current/).waitFor();
+
+    await rowOf('Variables', /^web KEY, TOKEN /)
+      .getByRole('button')
+      .click();
+    await dialog.getByLabel('Name').fill('KEY');
+    await dialog.getByRole('combobox', { name: 'Change' }).selectOption('remove');
+    await deploy('removed variable: KEY');
+    expect(await read('deployment/web', '..env[*].name')).toBe('TOKEN');
+
+    await visit('/');
+    await cluster.nestor('compose', '-p', 'wiki', 'stop');
+    await page.getByRole('row', { name: /^wiki wiki.test Stopped #3 unset web KEY/ }).waitFor();
+    await cluster.nestor('compose', '-p', 'wiki', 'down', '--volumes');
+  }, 180_000);
+
+  // This cluster has no release controller, so the test installs the resource and writes the status.
+  it('shows a release step by step, cancels it, and shows its failure', async () => {
+    const { cluster } = lab;
+    const apply = (object: object) => cluster.kubectlWith(JSON.stringify(object), 'apply', '-f', '-');
+    const crd = 'crd/releases.compose.nestor.dev';
+    await apply({
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: 'releases.compose.nestor.dev' },
+      spec: {
+        group: 'compose.nestor.dev',
+        scope: 'Namespaced',
+        names: { kind: 'Release', plural: 'releases' },
+        versions: [
+          {
+            name: 'v1alpha1',
+            served: true,
+            storage: true,
+            schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
+          },
+        ],
+      },
+    });
+    await cluster.kubectl('wait', '--for=condition=Established', crd);
+    const git = { commit: '0123456789abcdef', subject: 'Add a search', isDirty: true };
+    const author = { username: 'system:serviceaccount:nestor-users:ann', groups: [] };
+    const report = (name: string, status: ReleaseStatus) =>
+      apply({
+        apiVersion: 'compose.nestor.dev/v1alpha1',
+        kind: 'Release',
+        metadata: { name },
+        spec: { project: 'forum', command: `up ${name}`, contentDigest: '', git, author },
+        status,
+      });
+    const steps = [
+      { action: 'start', service: 'migrate', state: 'Done' },
+      { action: 'start', service: 'web', state: 'Running' },
+      { action: 'finish', state: 'Waiting' },
+    ] as const;
+    const rollout = { startedAt: '', replaced: [], steps };
+    await report('web', { phase: 'Running', number: 7, rollout });
+    await report('worker', { phase: 'Waiting', message: 'Waiting for release 7 of ann' });
+
+    const admin = await lab.open('/compose/default/forum');
+    const running = admin.getByRole('region', { name: 'Release: #7 up web' });
+    await running.getByText('0123456 Add a search (with uncommitted changes)').waitFor();
+    await running.getByText('ann', { exact: true }).waitFor();
+    expect(await running.getByRole('listitem').allTextContents()).toEqual([
+      'Done Start migrate',
+      'Running Start web',
+      'Waiting Switch the domains and clean up',
+    ]);
+    await admin.getByRole('region', { name: 'Release: up worker' }).getByText('Waiting for release 7 of ann').waitFor();
+    expect(await violations(admin)).toEqual([]);
+
+    await running.getByRole('button', { name: 'Cancel' }).click();
+    await admin.getByRole('button', { name: 'Cancel the release' }).click();
+    await until('release/web', '.spec.cancel', 'return');
+    expect(await valueOf('release/worker', '.spec.cancel')).toBe('');
+    const returning = { ...rollout, steps: [steps[1]] };
+    await report('web', { phase: 'Returning', number: 7, rollout, returning });
+    await running.getByRole('list', { name: 'Return to the last release' }).getByText('Running').waitFor();
+    await report('web', {
+      phase: 'Cancelled',
+      number: 7,
+      rollout,
+      returnedTo: 6,
+      failure: 'The release was cancelled.',
+      snapshots: [{ claim: 'posts', snapshot: 'snapshot-1' }],
+    });
+    await admin.getByRole('dialog').getByText('Done', { exact: true }).waitFor();
+    await admin.keyboard.press('Escape');
+    const failed = admin.getByRole('region', { name: 'Last failed release: #7 up web' });
+    expect(await failed.textContent()).toMatch(
+      /Cancelled, returned to #6.*was cancelled.*Not finished Start web.*posts snapshot-1/,
+    );
+    await admin.context().close();
+    await cluster.kubectl('delete', crd);
+  });
 
   it('scales with the keyboard', async () => {
     await visit('/resources/deployments.apps/default/web');

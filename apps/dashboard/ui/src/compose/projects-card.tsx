@@ -17,7 +17,7 @@ const messages = defineMessages({
     title: 'Compose projects',
     project: 'Project',
     domains: 'Domains',
-    state: 'State',
+    state: 'State of its services',
     lastRelease: 'Last release',
     outcome: 'Outcome',
     age: 'Age',
@@ -33,7 +33,7 @@ const messages = defineMessages({
     title: 'Compose 项目',
     project: '项目',
     domains: '域名',
-    state: '状态',
+    state: '服务状态',
     lastRelease: '最近的发布',
     outcome: '结果',
     age: '存在时间',
@@ -53,7 +53,7 @@ const tones: Record<ProjectState, Tone> = {
   Pending: 'progress',
   Failing: 'danger',
   PartlyStopped: 'progress',
-  Stopped: 'neutral',
+  Stopped: 'progress',
   Unknown: 'danger',
 };
 

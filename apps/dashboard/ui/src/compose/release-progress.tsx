@@ -9,7 +9,7 @@ import { describeRelease, formatRelease, readPhase } from './releases';
 
 const messages = defineMessages({
   en: {
-    title: (release: string) => `Release ${release}`,
+    title: (release: string) => `Release: ${release}`,
     lastFailure: (release: string) => `Last failed release: ${release}`,
     cancel: 'Cancel',
     cancelling: 'A cancellation has been requested.',
@@ -31,7 +31,7 @@ const messages = defineMessages({
     unfinished: 'Not finished',
   },
   zh: {
-    title: (release) => `发布 ${release}`,
+    title: (release) => `发布：${release}`,
     lastFailure: (release) => `最近失败的发布：${release}`,
     cancel: '取消发布',
     cancelling: '已请求取消。',
