@@ -3,6 +3,7 @@ import { OutageNotice } from '../causes';
 import { CreatePage } from '../create';
 import { Notice, onDemand, Spinner } from '../components';
 import { HistoryPage } from '../history';
+import { ProjectsCard } from '../compose/projects-card';
 import { defineMessages, useMessages } from '../i18n';
 import { LogSearchPage } from '../log-search';
 import { OverviewPage } from '../overview';
@@ -50,7 +51,7 @@ function RoutedPage() {
   switch (route.page) {
     case 'overview':
     case 'sign-in':
-      return <OverviewPage />;
+      return <OverviewPage ProjectsCard={ProjectsCard} />;
     case 'list':
       return <ListPage resource={route.resource} />;
     case 'object':

@@ -1,8 +1,7 @@
-import { type ReactNode } from 'react';
+import { type ComponentType, type ReactNode } from 'react';
 import { hasOutage, OverviewCauses, useCauses } from '../causes';
 import { Notice } from '../components';
 import { useNamespace } from '../cluster';
-import { ProjectsCard } from '../compose/projects-card';
 import { defineMessages, useMessages } from '../i18n';
 import { Link, listPath } from '../router';
 import { usePageTitle } from '../router/page-title';
@@ -37,7 +36,12 @@ const messages = defineMessages({
   },
 });
 
-export function OverviewPage() {
+interface OverviewPageProps {
+  /** Passed in, because the folder of the Compose pages depends on this one. */
+  ProjectsCard: ComponentType<{ isOutdated: boolean }>;
+}
+
+export function OverviewPage({ ProjectsCard }: OverviewPageProps) {
   const t = useMessages(messages);
   usePageTitle(t.title);
   const { session } = useSession();
