@@ -24,6 +24,13 @@ export const userNames = {
   label: 'nestor.dev/user',
   /** On a user's bindings: the UID of the ServiceAccount. */
   uidAnnotation: 'nestor.dev/user-uid',
+  /** On the ServiceAccount: the lifetime of its token in seconds. It only informs; the token has its own expiry. */
+  lifetimeAnnotation: 'nestor.dev/token-seconds',
+  /**
+   * The ClusterRole behind `--role deploy`. It has a prefix because gateways add missing rules to their roles, which would widen an
+   * administrator's own role `deploy`.
+   */
+  deployRole: 'nestor:deploy',
 } as const;
 
 /** The annotation reserves one host for this namespace, even within a team's domain. A route of others there would get session cookies. */

@@ -1,7 +1,7 @@
 import { type Command } from 'commander';
 import { dataDir, kubeconfigHelp, outputOption } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
-import { list } from '../options/parsers';
+import { list, seconds } from '../options/parsers';
 
 export function addUserCommands(root: Command): void {
   const user = root.command('user').description('give people access to the cluster, and end it');
@@ -10,11 +10,9 @@ export function addUserCommands(root: Command): void {
 
   command('add', 'create a user with a role, and print their kubeconfig')
     .argument('<user>', 'name of the user')
-    .requiredOption(
-      '--role <role>',
-      'view, edit, admin, cluster-admin, another ClusterRole, or a Role of the namespace',
-    )
+    .requiredOption('--role <role>', 'view, deploy, edit, admin, cluster-admin, or another ClusterRole or Role')
     .option('-n, --namespace <names>', 'where the role applies; can be repeated (default: the whole cluster)', list)
+    .option('--expires <duration>', 'lifetime of the token, such as 90d (default: ten years)', seconds(600, 2 ** 32))
     .option('--server <url>', "URL of the API in the kubeconfig (default: this server's, or the administrator's)")
     .addHelpText('after', '\nExample:\n  nestor user add ann --role edit --namespace shop > ann.kubeconfig')
     .action(lazyCommand(async () => (await import('./user.js')).addUser));

@@ -16,6 +16,7 @@ interface AddUserOptions extends AdministratorOptions {
   readonly role: string;
   readonly namespace?: readonly string[];
   readonly server?: string;
+  readonly expires?: number;
 }
 
 /** Prints the kubeconfig, and nothing else, to standard output. */
@@ -25,7 +26,7 @@ export async function addUser(name: string, options: AddUserOptions): Promise<vo
   const server = options.server ?? (await serverForClients(options)) ?? access.server;
   if (!URL.canParse(server) || new URL(server).protocol !== 'https:')
     throw new UserError(`--server ${server} is no HTTPS URL, such as https://10.0.0.11:6443`);
-  const token = await withUsers(access, (users) => users.add(name, role, namespaces));
+  const token = await withUsers(access, (users) => users.add(name, role, namespaces, options.expires));
   // Not proxy-url, which belongs to the administrator's network and may have a password.
   const tls = { 'tls-server-name': access.servername, 'insecure-skip-tls-verify': access.isInsecure || undefined };
   const cluster = server === access.server ? tls : {};
@@ -53,13 +54,14 @@ export async function grantRole(
 export async function listUsers(options: AdministratorOptions & OutputOptions): Promise<void> {
   const found = await withUsers(await readCredentials(options), (users) => users.list());
   if (options.output === 'json') return printJson(found);
-  const rows = found.map(({ name, roles, created }) => [
+  const rows = found.map(({ name, roles, created, expires }) => [
     name,
     [...new Set(roles.map(({ role }) => role))].join(',') || '<none>',
     roles.map(({ namespace }) => namespace ?? '<all>').join(',') || '<none>',
     created,
+    expires,
   ]);
-  console.log(alignColumns([['NAME', 'ROLE', 'NAMESPACES', 'CREATED'], ...rows]));
+  console.log(alignColumns([['NAME', 'ROLE', 'NAMESPACES', 'CREATED', 'EXPIRES'], ...rows]));
 }
 
 export async function removeUser(name: string, options: AdministratorOptions): Promise<void> {

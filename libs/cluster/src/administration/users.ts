@@ -15,6 +15,8 @@ interface User {
   /** The name in RBAC and in the audit log. */
   readonly username: string;
   readonly created: string;
+  /** When the token of `add` expires. It is issued a moment after the user's creation, so this may be slightly early. */
+  readonly expires: string;
   readonly roles: readonly Grant[];
 }
 
@@ -34,14 +36,15 @@ export class ClusterUsers {
 
   /**
    * @param namespaces none: the whole cluster
+   * @param seconds the token's lifetime, at least 600
    * @returns the user's token, which the cluster does not store
    * @throws UserError if the user exists, or the role or a namespace does not
    */
-  async add(name: string, role: string, namespaces: readonly string[]): Promise<string> {
+  async add(name: string, role: string, namespaces: readonly string[], seconds = TOKEN_SECONDS): Promise<string> {
     requireUserName(name);
     const scopes = namespaces.length === 0 ? [undefined] : [...new Set(namespaces)];
     const bindings = await Promise.all(scopes.map((namespace) => this.bindingFor(name, role, namespace)));
-    const uid = await this.createAccount(name);
+    const uid = await this.createAccount(name, seconds);
     try {
       // An interrupted removal may have left some.
       await this.deleteBindings(name);
@@ -50,7 +53,7 @@ export class ClusterUsers {
         resources.serviceAccounts,
         { namespace: HOME, name },
         'token',
-        { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: TOKEN_SECONDS } },
+        { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: seconds } },
       );
       return status.token;
     } catch (error) {
@@ -104,10 +107,11 @@ export class ClusterUsers {
       this.client.list(resources.serviceAccounts, { namespace: HOME, labelSelector: LABEL }),
       this.bindings(LABEL),
     ]);
-    return items.map(({ metadata: { name = '', creationTimestamp: created = '' } = {} }) => ({
+    return items.map(({ metadata: { name = '', creationTimestamp: created = '', annotations } = {} }) => ({
       name,
       username: `system:serviceaccount:${HOME}:${name}`,
       created,
+      expires: computeExpiry(created, annotations?.[userNames.lifetimeAnnotation]),
       roles: bindings
         .filter(({ metadata }) => metadata?.labels?.[LABEL] === name)
         .map(({ metadata, roleRef }) => ({ role: roleRef?.name ?? '', namespace: metadata?.namespace ?? null })),
@@ -127,11 +131,12 @@ export class ClusterUsers {
   }
 
   /** @returns its UID */
-  private async createAccount(name: string): Promise<string> {
+  private async createAccount(name: string, seconds: number): Promise<string> {
     const { client } = this;
     const home = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: HOME } } as const;
     await ignoring(client.create(resources.namespaces, home), 'AlreadyExists');
-    const metadata = { namespace: HOME, name, labels: { [LABEL]: name } };
+    const annotations = { [userNames.lifetimeAnnotation]: String(seconds) };
+    const metadata = { namespace: HOME, name, labels: { [LABEL]: name }, annotations };
     const request = client.create(resources.serviceAccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata });
     const account = await ignoring(request, 'AlreadyExists');
     if (account === undefined)
@@ -145,17 +150,30 @@ export class ClusterUsers {
     if (namespace !== undefined && !(await this.has('namespaces', namespace)))
       throw new UserError(`there is no namespace "${namespace}"; create it with kubectl create namespace`);
     const isLocal = namespace !== undefined && (await this.has('roles', role, namespace));
-    if (!isLocal && !(await this.has('clusterRoles', role))) {
-      const where = namespace === undefined ? '' : `, and no such Role in the namespace ${namespace}`;
-      throw new UserError(`there is no ClusterRole "${role}"${where}; the usual ones are view, edit and admin`);
-    }
+    const roleName = isLocal ? role : await this.findClusterRole(role, namespace);
     return {
       apiVersion: `${RBAC}/v1`,
       kind: namespace === undefined ? 'ClusterRoleBinding' : 'RoleBinding',
       metadata: { namespace, name: `nestor-user:${name}`, labels: { [LABEL]: name } },
-      roleRef: { apiGroup: RBAC, kind: isLocal ? 'Role' : 'ClusterRole', name: role },
+      roleRef: { apiGroup: RBAC, kind: isLocal ? 'Role' : 'ClusterRole', name: roleName },
       subjects: [{ kind: 'ServiceAccount', namespace: HOME, name }],
     };
+  }
+
+  /** `deploy` is short for Nestor's role, unless the cluster has a role of that name. */
+  private async findClusterRole(role: string, namespace: string | undefined): Promise<string> {
+    if (await this.has('clusterRoles', role)) return role;
+    if (role !== 'deploy') {
+      const where = namespace === undefined ? '' : `, and no such Role in the namespace ${namespace}`;
+      throw new UserError(`there is no ClusterRole "${role}"${where}; the usual ones are view, edit and admin`);
+    }
+    if (!(await this.has('clusterRoles', userNames.deployRole)))
+      throw new UserError('the role deploy needs a cluster of nestor server 0.4.0 or later; use the role edit here');
+    if (namespace === undefined)
+      throw new UserError(
+        'the role deploy needs --namespace; without it, the user could read every Secret of the cluster',
+      );
+    return userNames.deployRole;
   }
 
   private async has(kind: 'namespaces' | 'roles' | 'clusterRoles', name: string, namespace = ''): Promise<boolean> {
@@ -182,6 +200,12 @@ export class ClusterUsers {
     }
     return bindings.length;
   }
+}
+
+/** Users of earlier versions have no annotation, and the default lifetime. */
+function computeExpiry(created: string, lifetime: string | undefined): string {
+  const expiry = new Date(Date.parse(created) + Number(lifetime ?? TOKEN_SECONDS) * 1000);
+  return Number.isNaN(expiry.getTime()) ? '' : expiry.toISOString().replace('.000Z', 'Z');
 }
 
 /** Admission refuses to create such a binding again, as a restore would, for a later user with the same name. */

@@ -1,8 +1,34 @@
-import { ageColumn, buildCrd, type ClusterRole, openObject } from '#api';
+import { ageColumn, buildCrd, type ClusterRole, openObject, rbac as rules } from '#api';
 import { releases } from '#compose/releases';
+import { uploadedImages } from '#images/pins';
+import { serversApi } from '#servers-api';
+import { userNames } from '#teams';
 
 const rbac = 'rbac.authorization.k8s.io';
 const target = { apiGroups: [releases.group], resources: [releases.plural] };
+
+const manage = 'create delete get list patch update';
+
+/** What `nestor compose up`, `rollback`, `cancel`, `releases`, `ps` and `logs` need, and the controller that acts for their user. */
+const deployRole: ClusterRole = {
+  metadata: { name: userNames.deployRole },
+  rules: [
+    rules.rule('create delete get list patch', releases.group, releases.plural),
+    rules.rule(manage, 'core', 'configmaps persistentvolumeclaims pods secrets services'),
+    rules.rule(manage, 'apps', 'daemonsets deployments'),
+    rules.rule(manage, 'batch', 'cronjobs jobs'),
+    rules.rule(manage, 'networking.k8s.io', 'ingresses networkpolicies'),
+    rules.rule('create delete get list', 'snapshot.storage.k8s.io', 'volumesnapshots'),
+    rules.rule('create', uploadedImages.group, 'uploads'),
+    rules.rule('get list', uploadedImages.group, uploadedImages.plural),
+    rules.rule('get', 'core', 'namespaces pods/log'),
+    rules.rule('list', 'core', 'events resourcequotas'),
+    // Old revisions keep their Secrets from being removed.
+    rules.rule('list', 'apps', 'controllerrevisions replicasets'),
+    // For the warning that a new claim starts empty, although a deleted one's data is retained.
+    rules.rule('list', serversApi.group, 'volumes'),
+  ],
+};
 
 /** A Release writes with its author's rights, so the roles `edit` and `admin` gain nothing by creating one. */
 export const releaseRoles: readonly ClusterRole[] = [
@@ -14,6 +40,7 @@ export const releaseRoles: readonly ClusterRole[] = [
     metadata: { name: 'nestor:release-viewer', labels: { [`${rbac}/aggregate-to-view`]: 'true' } },
     rules: [{ ...target, verbs: ['get', 'list', 'watch'] }],
   },
+  deployRole,
 ];
 
 const text = (maxLength: number) => ({ type: 'string', maxLength });
