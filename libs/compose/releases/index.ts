@@ -3,7 +3,6 @@ export {
   type GitState,
   isFinished,
   type Release,
-  type ReleaseAuthor,
   releaseControllerName,
   type ReleasePhase,
   releases,

@@ -48,6 +48,8 @@ describe('releases on a server', () => {
     const plan = await lab.compose('ann', 'up --dry-run', services);
     expect(plan).toMatch(/web is replaced with app \(\w+\), and keeps serving meanwhile\n +changed variable: TEXT\n/);
     expect(plan).not.toContain('three');
+    const listPods = () => lab.as('ann', 'kubectl get pods -l compose.nestor.dev/service=web -o name');
+    const pod = await eventually(async () => /^\S+\n$/.exec(await listPods())![0]);
     const visitor = lab.startVisitor();
     await expect(lab.compose('ann', 'up', services)).rejects.toThrow(
       /keeps exiting[^]*no database[^]*Release 2 serves now/,
@@ -55,6 +57,7 @@ describe('releases on a server', () => {
     await visitor.stop();
     expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['two']));
     expect(await findCurrent()).toMatchObject([{ number: 2 }]);
+    await eventually(async () => expect(await listPods()).toBe(pod));
     expect(await inDb('cat /data/log')).toBe('one\ntwo\nthree\n');
   });
 

@@ -4,7 +4,7 @@ import { type DeepReadonly, type KubernetesObject } from '#machinery';
 export const releaseControllerName = 'release-controller';
 
 /** The user who created a Release, as the gateway authenticated them. */
-export interface ReleaseAuthor {
+interface ReleaseAuthor {
   readonly username: string;
   readonly uid?: string;
   readonly groups: readonly string[];

@@ -14,6 +14,7 @@ import {
   type RecordContent,
   type ReleaseRecord,
 } from '../state/records';
+import { listReleaseObjects } from '../state/release-objects';
 import { hasStamp } from '../state/revisions';
 import { type ApiSession } from '../state/session';
 import { type Content } from './content';
@@ -120,7 +121,14 @@ class ReleaseRun {
       if (before !== undefined) reporter.say(`Release ${before.number} is what ran before`);
       records.push(...(before ? [before] : []));
     }
-    await this.journal.save({ phase: 'Running', number: nextNumber(records), startDigest: now.digest, message: null });
+    // A release whose author was removed has kept its number, and has no record.
+    const others = (await listReleaseObjects(objects))?.map(({ status }) => status ?? {}) ?? [];
+    await this.journal.save({
+      phase: 'Running',
+      number: nextNumber([...records, ...others]),
+      startDigest: now.digest,
+      message: null,
+    });
   }
 
   private async openRollout(content: Content, now: Snapshot, progress: RolloutProgress | undefined): Promise<Rollout> {
@@ -158,7 +166,15 @@ class ReleaseRun {
     const git = spec.git && { commit: spec.git.commit, subject: spec.git.subject, isDirty: spec.git.isDirty };
     const record = await this.warnOnFailure('cannot record the release, so no rollback can return to it', async () => {
       const dependencies = await this.findDependencies(records);
-      return addRecord(objects, records, snapshot, { id, status, author, command: spec.command, ...git, dependencies });
+      return addRecord(objects, records, snapshot, {
+        id,
+        number: this.journal.status.number,
+        status,
+        author,
+        command: spec.command,
+        ...git,
+        dependencies,
+      });
     });
     if (record !== undefined) reporter.say(`Release ${record.number} ${status}`);
     return record;

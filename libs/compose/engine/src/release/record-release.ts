@@ -17,7 +17,10 @@ const KEPT_RELEASES = 10;
 const KEPT_DEPLOYED = 2;
 
 export type RecordFacts = Omit<ReleaseRecord, 'number' | 'time' | 'images' | 'digest'> &
-  Pick<RecordContent, 'dependencies'>;
+  Pick<RecordContent, 'dependencies'> & {
+    /** The number under which the release has run. A command of version 0.3.0 may have taken it meanwhile. */
+    readonly number?: number;
+  };
 
 /**
  * A second call with the same `id` finds the record of the first.
@@ -28,7 +31,7 @@ export async function addRecord(
   objects: ProjectObjects,
   earlier: readonly ReleaseRecord[],
   snapshot: Snapshot,
-  { dependencies, ...facts }: RecordFacts,
+  { dependencies, number = 0, ...facts }: RecordFacts,
 ): Promise<ReleaseRecord | undefined> {
   const manifests = snapshot.manifests.map((one) => (isWorkload(one) ? withRunningDigests(one, snapshot.pods) : one));
   const workloads = manifests.filter((one) => hasPods(one) && servicesIn(one).length > 0);
@@ -37,7 +40,7 @@ export async function addRecord(
   if (begun !== undefined) return begun;
   const record = {
     ...facts,
-    number: nextNumber(earlier),
+    number: Math.max(number, nextNumber(earlier)),
     time: formatTime(objects.clock.now()),
     images: formatServiceImages(workloads),
     digest: snapshot.digest,
@@ -47,8 +50,8 @@ export async function addRecord(
   return record;
 }
 
-export function nextNumber(records: readonly ReleaseRecord[]): number {
-  return (records.at(-1)?.number ?? 0) + 1;
+export function nextNumber(earlier: readonly { readonly number?: number }[]): number {
+  return Math.max(0, ...earlier.map(({ number = 0 }) => number)) + 1;
 }
 
 /** A line for each service. */

@@ -21,7 +21,7 @@ import {
   writtenDigest,
 } from '../state/project-objects';
 import { type RecordContent } from '../state/records';
-import { hasStamp, pinImages, renewPods, withPinAnnotation, withStamp } from '../state/revisions';
+import { hasStamp, pinImages, plannedRevision, renewPods, withPinAnnotation, withStamp } from '../state/revisions';
 import { type LiveWorkload } from '../state/service-state';
 import { type ApiSession } from '../state/session';
 import { describeLimits } from '../state/target';
@@ -176,7 +176,8 @@ export class RestoreRollout implements Rollout {
       next.spec!.template = current.spec.template;
     } else {
       const metadata = next.spec?.template.metadata ?? {};
-      metadata.annotations = { ...metadata.annotations, ...renewPods(workload) };
+      if (!(live && isOtherRevision(live, workload)))
+        metadata.annotations = { ...metadata.annotations, ...renewPods(workload) };
       if (this.workloads.includes(workload)) nameDomainPort(next, this.manifests);
     }
     return objects.write(next);
@@ -233,6 +234,18 @@ export class RestoreRollout implements Rollout {
     }
     return missing;
   }
+}
+
+/**
+ * Whether the template differs as it is. Its pods may then still run, as after a failed update that started beside them, and are kept.
+ * Admission would move an unchanged annotation for versions to the latest uploads.
+ */
+function isOtherRevision(live: LiveWorkload, wanted: LiveWorkload): boolean {
+  const [before = {}, after = {}] = [live, wanted].map(({ spec }) => spec?.template.metadata?.annotations);
+  const hasOwnPins = after[pinAnnotation] === undefined || after[pinAnnotation] !== before[pinAnnotation];
+  return (
+    live.kind === 'Deployment' && !isStopped(live) && plannedRevision(live) !== plannedRevision(wanted) && hasOwnPins
+  );
 }
 
 function findSame<T extends LiveObject>(objects: readonly T[], wanted: LiveObject): T | undefined {

@@ -18,7 +18,9 @@ export function setVariable(session: Session, options: SetVariableOptions): Prom
   const { objects, reporter } = session;
   const { service, name, value, waitTimeout } = options;
   if (!/^[!-~]+$/.test(name) || /[=,]/.test(name))
-    throw new UserError(`${JSON.stringify(name)} is not the name of a variable`);
+    throw new UserError(
+      'the name of a variable must have only printable ASCII characters, and no space, comma or equals sign',
+    );
   if (value?.includes('\0')) throw new UserError('the value of a variable cannot contain a NUL character');
   const content: VariableContent = {
     type: 'variable',
@@ -44,7 +46,7 @@ export function setVariable(session: Session, options: SetVariableOptions): Prom
       kind: 'compose-set-variable',
       lines: [
         ...formatChanges(changes),
-        `The Compose files do not change. Put ${name} there too, or the next nestor compose up undoes this.`,
+        `The Compose files do not change. Change ${name} there too, or the next nestor compose up undoes this.`,
       ].map((line) => reporter.escape(line)),
       reliesOn: liveDigest,
     }),
