@@ -128,11 +128,9 @@ describe('releases on a server', () => {
         environment: { SIZE },
       },
     });
-    const output = await lab.compose('ann', 'up', cache('1'));
-    expect(output).toContain('(healthy)');
-    expect(output).not.toContain('Warning');
+    expect(await lab.compose('ann', 'up', cache('1'))).toContain('(healthy)');
     await lab.compose('ann', 'exec -T cache cp /version /data/kept');
-    await lab.compose('ann', 'up', cache('2'));
+    expect(await lab.compose('ann', 'up', cache('2'))).not.toContain('Warning');
     expect(await lab.compose('ann', 'exec -T cache cat /data/kept')).toBe('cache');
     const before = await lab.as('ann', 'kubectl get releases -o name');
     expect(await lab.compose('ann', 'up', cache('2'))).toContain('Service cache unchanged');
