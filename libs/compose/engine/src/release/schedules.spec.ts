@@ -19,8 +19,8 @@ beforeEach(() => {
 
 function readSchedule() {
   const { spec } = shop.api.get(resources.cronJobs, 'shop/report')!;
-  const source = spec!.jobTemplate.spec!.template.spec!.containers[0]!.env![0]!.valueFrom!.secretKeyRef!.name;
-  return [spec!.schedule, atob(shop.api.get(resources.secrets, `shop/${source}`)!.data!['KEY']!)];
+  const source = spec.jobTemplate.spec!.template.spec!.containers[0]!.env![0]!.valueFrom!.secretKeyRef!.name;
+  return [spec.schedule, atob(shop.api.get(resources.secrets, `shop/${source}`)!.data!['KEY']!)];
 }
 
 it('makes a CronJob with private variables, and does not run it', async () => {
