@@ -80,8 +80,12 @@ export interface ReleaseStatus {
   readonly number?: number;
   /** For whom it waits, or what serves now. */
   readonly message?: string;
-  /** The digest of the project before the first step. */
+  /** The digest of the project before the first step, with the versions of its configs and secrets. */
   readonly startDigest?: string;
+  /** The services that were running as Jobs before the first step, and that no service waits for. The way back restores them. */
+  readonly workers?: readonly string[];
+  /** What ran before could not be recorded, so no record is a safe way back. */
+  readonly hasNoWayBack?: boolean;
   readonly rollout?: RolloutProgress;
   /** Why it has failed. */
   readonly failure?: string;

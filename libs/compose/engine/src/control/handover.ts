@@ -4,9 +4,8 @@ import { type Manifest, objectId } from '#compose';
 import { type DeepReadonly } from '#machinery';
 import { hostPortsOf, isPodTerminal } from '#pods';
 import { type LivePod } from '../state/pod-state';
-import { isClaim, isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
+import { isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
 import { type LiveWorkload } from '../state/service-state';
-import { uses } from './removal';
 
 /** The name of the container port behind a domain. Through it, one Service reaches old and new pods on different ports. */
 const portName = 'nestor-domain';
@@ -79,18 +78,23 @@ export function keepCertificates(wanted: readonly Manifest[], existing: readonly
   }
 }
 
-/** The workloads of `gone` that hold ports or volumes which the new ones may need. The others serve until their successors run. */
-export function selectBlocking(
-  gone: readonly LiveObject[],
-  successors: readonly LiveObject[],
-  existing: readonly LiveObject[],
-): LiveObject[] {
-  const claims = existing.filter((claim) => isClaim(claim) && successors.some((one) => uses(one, claim)));
+/** The workloads of `gone` that hold ports or data which the new ones may need. The others serve until their successors run. */
+export function selectBlocking(gone: readonly LiveObject[], successors: readonly LiveObject[]): LiveObject[] {
+  const needed = new Set(successors.flatMap(listStorage));
   // A service that becomes another kind of workload keeps its labels, so the pods of both could not be told apart.
   const names = successors.map(serviceOf);
   return gone.filter(isWorkload).filter((one: LiveWorkload) => {
     const { template = {} } = one.spec ?? {};
     const holdsPorts = template.spec?.hostNetwork || hostPortsOf(template).length > 0;
-    return holdsPorts || names.includes(serviceOf(one)) || claims.some((claim) => uses(one, claim));
+    return holdsPorts || names.includes(serviceOf(one)) || listStorage(one).some((storage) => needed.has(storage));
+  });
+}
+
+/** The claims that a workload mounts. Paths of nodes and NFS exports can overlap under other names, so each kind counts as one. */
+export function listStorage({ spec }: LiveWorkload): string[] {
+  return (spec?.template.spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim, hostPath, nfs }) => {
+    if (claim !== undefined) return `the volume ${claim.claimName}`;
+    if (hostPath !== undefined) return 'paths of the node';
+    return nfs === undefined ? [] : 'NFS';
   });
 }

@@ -1,11 +1,12 @@
 // Carries a release from its start to its end. The release controller runs this, and so does the command where there is none.
 import { type Job } from '#api';
-import { type ReleaseSpec, type RolloutProgress } from '#compose/releases';
-import { errorMessage, formatKey, formatTime, isConditionTrue } from '#machinery';
-import { type Snapshot, takeSnapshot } from '../control/snapshot';
+import { digestOf, labelValue, type Manifest } from '#compose';
+import { isFinished, type ReleaseSpec, type RolloutProgress } from '#compose/releases';
+import { ApiError, errorMessage, formatKey, formatTime, isConditionTrue } from '#machinery';
+import { hasData, type Snapshot, takeSnapshot } from '../control/snapshot';
 import { stopWorkload } from '../control/workload-control';
 import { afterServiceFailure, ServiceFailure } from '../state/observer';
-import { type LiveObject, serviceOf } from '../state/project-objects';
+import { hasPods, type LiveObject, serviceOf } from '../state/project-objects';
 import {
   findCurrent,
   listRecords,
@@ -14,7 +15,7 @@ import {
   type RecordContent,
   type ReleaseRecord,
 } from '../state/records';
-import { listReleaseObjects } from '../state/release-objects';
+import { listReleaseObjects, type LiveRelease } from '../state/release-objects';
 import { hasStamp } from '../state/revisions';
 import { type ApiSession } from '../state/session';
 import { type Content } from './content';
@@ -39,6 +40,8 @@ export interface ReleaseJob {
   /** An error if the content could not be read. The release then fails with it. */
   readonly content: Content | Error;
   readonly journal: Journal;
+  /** Throws if the way back must not use this record. */
+  readonly checkRecord?: (content: RecordContent) => void;
   /** Whether an error only holds the release up. `carryOut` then rejects with it, and a later call goes on. */
   readonly isTemporary: (error: unknown) => boolean;
 }
@@ -108,25 +111,33 @@ class ReleaseRun {
 
   private async begin(now: Snapshot): Promise<void> {
     const { objects, reporter } = this.session;
-    const records = await listRecords(objects);
-    // An older version may have deployed the project, and its first update needs a way back too. What a replaced release leaves is none.
-    if (records.length === 0 && this.job.spec.replaces !== true) {
-      const facts = {
-        status: judge(objects, now),
-        author: '',
-        command: '',
-        dependencies: await this.findDependencies([]),
-      };
-      const before = await this.warnOnFailure('cannot record what runs now', () => addRecord(objects, [], now, facts));
-      if (before !== undefined) reporter.say(`Release ${before.number} is what ran before`);
-      records.push(...(before ? [before] : []));
+    const [records, releases = []] = await Promise.all([listRecords(objects), listReleaseObjects(objects)]);
+    const dependencies = await this.warnOnFailure('cannot read the order of the services', () =>
+      this.findDependencies(records),
+    );
+    let hasNoWayBack = false;
+    if (this.job.spec.replaces !== true && isUnrecorded(now, records, releases)) {
+      const facts = { status: judge(objects, now), author: '', command: '', dependencies: dependencies ?? {} };
+      const before = await this.warnOnFailure('cannot record what runs now', () =>
+        addRecord(objects, records, now, facts),
+      );
+      if (before === undefined) hasNoWayBack = true;
+      else {
+        reporter.say(`Release ${before.number} is what ran before`);
+        records.push(before);
+      }
     }
-    // A release whose author was removed has kept its number, and has no record.
-    const others = (await listReleaseObjects(objects))?.map(({ status }) => status ?? {}) ?? [];
+    const awaited = Object.values(dependencies ?? {})
+      .flat()
+      .filter(({ condition }) => condition === 'service_completed_successfully');
+    const workers = now.owned.filter(isRunningJob).flatMap((job) => serviceOf(job) ?? []);
     await this.journal.save({
       phase: 'Running',
-      number: nextNumber([...records, ...others]),
-      startDigest: now.digest,
+      // A release whose author was removed has kept its number, and has no record.
+      number: nextNumber([...records, ...releases.map(({ status }) => status ?? {})]),
+      startDigest: digestWithData(now),
+      workers: workers.filter((name) => !awaited.some((one) => one.name === name)),
+      hasNoWayBack,
       message: null,
     });
   }
@@ -207,9 +218,10 @@ class ReleaseRun {
     if (job.spec.cancel !== undefined && (await this.stopOwnJobs(now.owned))) now = await takeSnapshot(objects);
     let own = records.find(({ id }) => id === job.id);
     if (journal.status.returning === undefined) {
-      const { startDigest = now.digest } = journal.status;
+      const { startDigest = digestWithData(now) } = journal.status;
       // A release that this one has replaced may have left the project halfway.
-      const isUnchanged = now.digest === (job.spec.replaces === true ? records.at(-1)?.digest : startDigest);
+      const isUnchanged =
+        job.spec.replaces === true ? now.digest === records.at(-1)?.digest : digestWithData(now) === startDigest;
       if (isUnchanged && own === undefined) {
         await journal.save({ number: null });
         const current = findCurrent(records);
@@ -219,7 +231,7 @@ class ReleaseRun {
       await journal.save({ number: own?.number ?? null });
     }
     const target = records.findLast(({ status }) => status === 'deployed');
-    if (target === undefined) return afterServiceFailure;
+    if (target === undefined || journal.status.hasNoWayBack) return afterServiceFailure;
     const rollback = `nestor compose rollback ${target.number} --no-jobs`;
     if (!this.returnsByItself())
       return `${afterServiceFailure}\nReturn to the last release that worked with: ${rollback}`;
@@ -234,27 +246,39 @@ class ReleaseRun {
       const cause = describeError(error).slice(0, MAX_FAILURE_LENGTH);
       return `The return to release ${target.number} has failed too:\n${cause}\n\n${afterServiceFailure}\nWhen the cause is gone, run: ${rollback}`;
     }
-    if (own !== undefined) await markReturn(objects, own, target);
+    const after = await takeSnapshot(objects);
+    if (own !== undefined) await markReturn(objects, own, target, after.digest);
     await journal.save({ returnedTo: target.number });
-    return `Release ${target.number} serves now.${this.describeRunningJobs(now.owned)}`;
+    return `Release ${target.number} serves now.${this.describeRunningJobs(after.owned)}`;
   }
 
   private returnsByItself(): boolean {
     const { content } = this;
     const { cancel } = this.job.spec;
     if (cancel !== undefined) return cancel === 'return';
-    const kept = content?.type === 'files' ? content.keptOnFailure : [];
-    return (
-      content?.flags.rollback !== false && !this.journal.status.failedServices?.some((name) => kept.includes(name))
-    );
+    const { rollout, failedServices = [] } = this.journal.status;
+    // Without the content, its flags are unknown. Only a release that has replaced another has something to undo then.
+    if (content === undefined) return rollout === undefined;
+    const started =
+      rollout?.replaced.filter((name) =>
+        rollout.steps.some((step) => step.service === name && step.state !== 'Waiting'),
+      ) ?? [];
+    const kept = content.type === 'files' ? content.keptOnFailure : [];
+    return content.flags.rollback !== false && ![...failedServices, ...started].some((name) => kept.includes(name));
   }
 
-  /** No Job runs on the way back, because each has had its turn, and an old migration may harm newer data. */
+  /** No migration runs on the way back, because each has had its turn, and an old one may harm newer data. */
   private async returnTo(target: ReleaseRecord, now: Snapshot): Promise<void> {
-    const { session, journal } = this;
-    const progress = journal.status.returning;
-    const options = { jobs: false, stamp: `${this.job.id}-return`, replaced: progress?.replaced };
-    const rollout = new RestoreRollout(session, await readRecord(session.objects, target), now, options);
+    const { session, journal, job } = this;
+    const { returning: progress, rollout: failed, workers = [] } = journal.status;
+    const record = await readRecord(session.objects, target);
+    job.checkRecord?.(record);
+    const own = failed?.steps.flatMap(({ service }) => (service === undefined ? [] : labelValue(service))) ?? [];
+    // The release that this one has replaced may have changed any service.
+    const only = job.spec.replaces === true ? undefined : own;
+    const manifests = only === undefined ? record.manifests : withUntouchedServices(record.manifests, now, only);
+    const options = { jobs: workers, only, stamp: `${job.id}-return`, replaced: progress?.replaced };
+    const rollout = new RestoreRollout(session, { ...record, manifests }, now, options);
     await rollout.checkContent(`release ${target.number}`);
     if (progress === undefined) session.reporter.say(`Returning to release ${target.number}`);
     const waitMs = Math.max(LEAST_RETURN_MS, (this.content?.flags.waitTimeout ?? 0) * 1000);
@@ -262,9 +286,7 @@ class ReleaseRun {
   }
 
   private selectRunningJobs(owned: readonly LiveObject[]): LiveObject[] {
-    const hasEnded = (job: Job): boolean =>
-      job.spec?.suspend === true || ['Complete', 'Failed'].some((type) => isConditionTrue(job.status, type));
-    return owned.filter((one) => one.kind === 'Job' && hasStamp(one, this.job.id) && !hasEnded(one as Job));
+    return owned.filter((one) => isRunningJob(one) && hasStamp(one, this.job.id));
   }
 
   /** Resolves with whether there were any. */
@@ -307,6 +329,54 @@ class ReleaseRun {
   private end(change: StatusChange): Promise<void> {
     return this.journal.save({ message: null, ...change, finishedAt: formatTime(this.session.objects.clock.now()) });
   }
+}
+
+/** Whether the error says nothing about the release, because the API could not answer. */
+export function isOutage(error: unknown): boolean {
+  return error instanceof ApiError && (error.code >= 500 || error.code === 429);
+}
+
+function isRunningJob(object: LiveObject): boolean {
+  const { spec, status } = object as Job;
+  return (
+    object.kind === 'Job' &&
+    spec?.suspend !== true &&
+    !['Complete', 'Failed'].some((type) => isConditionTrue(status, type))
+  );
+}
+
+/** Declared configs and secrets are overwritten under their names, which changes no workload. */
+function digestWithData({ digest, owned, manifests }: Snapshot): string {
+  const used = manifests
+    .filter((one) => hasData(one) && serviceOf(one) === undefined)
+    .map(({ metadata }) => metadata.name);
+  const data = owned.filter((one) => hasData(one) && used.includes(one.metadata?.name ?? ''));
+  return digestOf([digest, data.map(({ metadata }) => metadata?.resourceVersion)]);
+}
+
+/**
+ * Whether the project was changed without a release: by an older version, on a server itself, or by `down SERVICE`.
+ * What a failed release has left is not worth a record of its own.
+ */
+function isUnrecorded(now: Snapshot, records: readonly ReleaseRecord[], releases: readonly LiveRelease[]): boolean {
+  const last = records.at(-1);
+  const previous = releases.findLast((one) => isFinished(one) && one.status?.rollout !== undefined);
+  const { phase = '', number } = previous?.status ?? {};
+  const hasStoppedHalfway =
+    ['Replaced', 'Interrupted'].includes(phase) ||
+    (phase === 'Failed' && number !== undefined && number > (last?.number ?? 0));
+  if (hasStoppedHalfway || !now.owned.some(hasPods)) return false;
+  if (last === undefined) return true;
+  const recorded = last.status === 'deployed' ? last.digest : last.returnedDigest;
+  return recorded !== undefined && recorded !== now.digest;
+}
+
+/** The record's objects, in which the running services that a failed release has not touched stay as they are. */
+function withUntouchedServices(recorded: readonly Manifest[], now: Snapshot, touched: readonly string[]): Manifest[] {
+  const untouched = new Set(now.manifests.filter(hasPods).flatMap((one) => serviceOf(one) ?? []));
+  for (const name of touched) untouched.delete(name);
+  const isUntouched = (one: Manifest): boolean => untouched.has(serviceOf(one) ?? '');
+  return [...recorded.filter((one) => !isUntouched(one)), ...now.manifests.filter(isUntouched)];
 }
 
 const seeLogs = 'See nestor compose ps --all, and nestor compose logs SERVICE.';

@@ -2,15 +2,19 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { UserError } from '#machinery';
+import { recordedDependencies } from '../control/lifecycle';
+import { servicesIn } from '../control/removal';
+import { isWorkload } from '../state/project-objects';
 import { type RecordContent } from '../state/records';
 import { type FilesContent } from '../up/files-content';
 
 export const contentKey = 'v1.json.gz';
 /** In base64, this still fits a message on the bus. */
 export const MAX_PACKED_BYTES = 700 << 10;
-const MAX_UNPACKED_BYTES = 16 << 20;
+const MAX_UNPACKED_BYTES = 4 << 20;
 /** One process carries out the releases of all teams, and parts of a rollout take quadratic time. */
 const MAX_OBJECTS = 1000;
+const MAX_DEPENDENCIES = 5000;
 
 /** The flags that all releases have. */
 export interface ReleaseFlags {
@@ -49,8 +53,7 @@ export function packContent(content: Content): Buffer | undefined {
   // Viewers see the digest, and must not be able to test guessed passwords against it.
   const json = Buffer.from(JSON.stringify({ ...content, nonce: randomUUID() }));
   const packed = gzipSync(json);
-  const fits =
-    json.length <= MAX_UNPACKED_BYTES && packed.length <= MAX_PACKED_BYTES && countObjects(content) <= MAX_OBJECTS;
+  const fits = json.length <= MAX_UNPACKED_BYTES && packed.length <= MAX_PACKED_BYTES && isSmallEnough(content);
   return fits ? packed : undefined;
 }
 
@@ -65,11 +68,38 @@ export function unpackContent(packed: Buffer, digest: string): Content {
   const content = JSON.parse(gunzipSync(packed, { maxOutputLength: MAX_UNPACKED_BYTES }).toString()) as Content;
   if (!['files', 'restore', 'variable'].includes(content.type) || typeof content.flags.waitTimeout !== 'number')
     throw new UserError('the servers do not understand this release; upgrade them, or use a command of their version');
-  if (countObjects(content) > MAX_OBJECTS) throw new UserError(`a release can have at most ${MAX_OBJECTS} objects`);
+  requireSmallEnough(content);
   return content;
 }
 
-function countObjects(content: Content): number {
-  if (content.type === 'variable') return 1;
-  return content.type === 'files' ? content.objects.length + content.services.length : content.manifests.length;
+/** Members can write contents and records by hand. @throws UserError */
+export function requireSmallEnough(content: Content | RecordContent): void {
+  if (JSON.stringify(content).length > MAX_UNPACKED_BYTES || !isSmallEnough(content))
+    throw new UserError(
+      `the controller takes at most 4 MiB, ${MAX_OBJECTS} objects and ${MAX_DEPENDENCIES} dependencies`,
+    );
+}
+
+function isSmallEnough(content: Content | RecordContent): boolean {
+  if ('manifests' in content) {
+    const members = content.manifests
+      .filter(isWorkload)
+      .flatMap((workload) => servicesIn(workload).map((name) => ({ name, workload })));
+    if (content.manifests.length > MAX_OBJECTS || members.length > MAX_OBJECTS) return false;
+    let dependencies = 0;
+    for (const { name, workload } of members) {
+      dependencies += (content.dependencies[name] ?? recordedDependencies(workload)).length;
+      if (dependencies > MAX_DEPENDENCIES) return false;
+    }
+    return true;
+  }
+  if (content.type === 'variable') return true;
+  const { objects, services, scheduled = [], dependencies } = content;
+  const parts = [objects, services, scheduled, ...services.map(({ guests = [] }) => guests)].flat();
+  const waits = [...services.map((one) => one.dependencies), ...Object.values(dependencies)].flat();
+  return (
+    parts.length <= MAX_OBJECTS &&
+    Object.keys(dependencies).length <= MAX_OBJECTS &&
+    waits.length <= 2 * MAX_DEPENDENCIES
+  );
 }

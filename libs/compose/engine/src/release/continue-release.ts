@@ -16,8 +16,8 @@ import {
 } from '#machinery';
 import { ProjectObjects } from '../state/project-objects';
 import { type ApiSession } from '../state/session';
-import { carryOut } from './carry-out';
-import { type Content, contentKey, unpackContent } from './content';
+import { carryOut, isOutage } from './carry-out';
+import { type Content, contentKey, requireSmallEnough, unpackContent } from './content';
 import { Journal, type StatusChange } from './journal';
 
 /** The command creates the Secret right after the Release, which owns it. */
@@ -45,10 +45,10 @@ export async function continueRelease(release: Stored<Release>, access: Controll
     const { rollout, returning = rollout } = journal.status;
     const isOverdue =
       clock.now() - Date.parse(returning?.startedAt ?? spec.submittedAt ?? '') > waitMs + RETRY_LIMIT_MS;
-    return !isOverdue && error instanceof ApiError && (error.code >= 500 || error.code === 429 || error.code === 409);
+    return !isOverdue && (isOutage(error) || (error instanceof ApiError && error.code === 409));
   };
   const content = await readContent(release, access).catch((error: unknown) => {
-    if (isTemporary(error)) throw error;
+    if (signal.aborted || isOutage(error)) throw error;
     return asError(error);
   });
   if (!(content instanceof Error)) waitMs = content.flags.waitTimeout * 1000;
@@ -71,6 +71,7 @@ export async function continueRelease(release: Stored<Release>, access: Controll
       content,
       journal,
       isTemporary,
+      checkRecord: requireSmallEnough,
     });
   } catch (error) {
     if (!signal.aborted) await access.writeStatus({ message: `Trying again after an error: ${errorMessage(error)}` });

@@ -64,7 +64,7 @@ export async function openFilesRollout(
     findGone(objects, content, existing),
   );
   const changed = content.services.filter((one) => convergence.replaces(one)).map(({ workload }) => workload);
-  const removeFirst = content.removesFirst ? gone.filter(isWorkload) : selectBlocking(gone, changed, existing);
+  const removeFirst = content.removesFirst ? gone.filter(isWorkload) : selectBlocking(gone, changed);
   // These go at once, so that failed updates do not collect them.
   const oldSecrets = gone.filter(
     (one) => saltOf(one) && !gone.some((user) => hasPods(user) && !removeFirst.includes(user) && uses(user, one)),
@@ -101,10 +101,11 @@ export async function openFilesRollout(
         ...(content.scheduled ?? []),
       ]);
     },
-    async verify(observer) {
-      if (goalOf(flags) === 'started') return;
-      if (cluster.local === undefined) await requireOwnWrites(objects, workloads, pins);
-      await checkLoadBalancers(session, content.objects, observer);
+    async verify() {
+      if (goalOf(flags) !== 'started' && cluster.local === undefined) await requireOwnWrites(objects, workloads, pins);
+    },
+    async verifyPorts(observer) {
+      if (goalOf(flags) !== 'started') await checkLoadBalancers(session, content.objects, observer);
     },
   };
 }

@@ -3,7 +3,7 @@ import { type ProjectObjects } from '../state/project-objects';
 import { findCurrent, listRecords, type ReleaseRecord } from '../state/records';
 import { listReleaseObjects, type LiveRelease } from '../state/release-objects';
 
-export interface ListedRelease extends Omit<ReleaseRecord, 'number' | 'status' | 'id'> {
+export interface ListedRelease extends Omit<ReleaseRecord, 'number' | 'status' | 'id' | 'returnedDigest'> {
   /** Absent for a release that waits, or that has ended without a record. */
   readonly number?: number;
   /** The name of its Release. Absent if the cluster has none for it. */
@@ -25,7 +25,7 @@ export async function listReleases(objects: ProjectObjects): Promise<ListedRelea
   const isMixed = lastEnded?.number !== undefined || ['Replaced', 'Interrupted'].includes(lastEnded?.phase ?? '');
   const current = isMixed ? undefined : findCurrent(records);
   const recorded = records.map((record): ListedRelease => {
-    const { id, ...facts } = record;
+    const { id, returnedDigest: _, ...facts } = record;
     const release = releases.find(({ metadata }) => metadata?.uid === id);
     // Members can edit a record, but not the author of a Release.
     const author = release?.spec.author?.username ?? facts.author;

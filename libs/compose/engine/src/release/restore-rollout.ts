@@ -4,7 +4,7 @@ import { type Manifest, objectId } from '#compose';
 import { objectNameOf, pinAnnotation, readPins, shortId, uploadedImages } from '#images/pins';
 import { ignoring, isConditionTrue, jsonEquals, UserError } from '#machinery';
 import { isTeamPolicy, teamNames } from '#teams';
-import { findPortChanges, nameDomainPort, selectBlocking } from '../control/handover';
+import { findPortChanges, listStorage, nameDomainPort, selectBlocking } from '../control/handover';
 import { recordedDependencies } from '../control/lifecycle';
 import { namesByKind, servicesIn } from '../control/removal';
 import { hasData, haveSamePods, type Snapshot } from '../control/snapshot';
@@ -32,8 +32,8 @@ import { requireOwnWrites } from './record-release';
 import { type Rollout } from './rollout';
 
 export interface RestoreOptions extends RolloutStart {
-  /** False: Jobs stay as they are. */
-  readonly jobs: boolean;
+  /** False: Jobs stay as they are. A list: all Jobs but those of these services do. */
+  readonly jobs: boolean | readonly string[];
   /** Of the services that stay the same, only these are started and awaited. Default: all. */
   readonly only?: readonly (string | undefined)[];
 }
@@ -54,24 +54,32 @@ export class RestoreRollout implements Rollout {
   /** The workloads that get new pods. */
   private readonly renewed: readonly Manifest[];
   private readonly changed: readonly Manifest[];
+  private readonly dependencies: ReadonlyMap<Manifest, Startable['dependencies']>;
+  /** The services that others depend on. */
+  private readonly needed: ReadonlySet<string>;
 
   constructor(
     private readonly session: ApiSession,
-    private readonly content: RecordContent,
+    content: RecordContent,
     private readonly now: Snapshot,
     private readonly options: RestoreOptions,
   ) {
-    const isMeant = ({ kind }: Manifest): boolean => options.jobs || kind !== 'Job';
+    const { jobs } = options;
+    const isMeant = (one: Manifest): boolean =>
+      one.kind !== 'Job' || (typeof jobs === 'boolean' ? jobs : jobs.includes(serviceOf(one) ?? ''));
     this.existing = now.owned;
     this.manifests = content.manifests.filter(isMeant);
     this.present = now.manifests.filter(isMeant);
     this.workloads = this.manifests.filter((one) => isWorkload(one) && servicesIn(one).length > 0);
+    this.dependencies = resolveDependencies(this.workloads, content.dependencies);
+    this.needed = new Set([...this.dependencies.values()].flat().map(({ name }) => name));
     const outdated = this.workloads.filter((one) => {
       const current = findSame(this.present, one);
       return current === undefined || !haveSamePods(withRunningDigests(current, now.pods), one);
     });
+    const outdatedNames = new Set(outdated.map(serviceOf));
     const followsOutdated = (one: Manifest): boolean =>
-      this.dependenciesOf(one).some(({ name, restart }) => restart && outdated.map(serviceOf).includes(name));
+      this.dependenciesOf(one).some(({ name, restart }) => restart && outdatedNames.has(name));
     this.renewed = this.workloads.filter(
       (one) => outdated.includes(one) || followsOutdated(one) || options.replaced?.includes(serviceOf(one) ?? ''),
     );
@@ -84,7 +92,7 @@ export class RestoreRollout implements Rollout {
     const gone = now.owned.filter(
       (one) => !hasData(one) && findSame(this.present, one) && !findSame(this.manifests, one),
     );
-    this.removeFirst = selectBlocking(gone, this.renewed, now.owned);
+    this.removeFirst = selectBlocking(gone, this.renewed);
     this.removeLast = gone.filter((one) => !this.removeFirst.includes(one));
     this.objects = this.manifests.filter((one) =>
       isWorkload(one) ? !this.workloads.includes(one) && !this.isLeftAlone(one) : this.changed.includes(one),
@@ -123,6 +131,16 @@ export class RestoreRollout implements Rollout {
       ).flat(),
     );
     if (missing.size > 0) throw refuse(`needs what has been deleted: ${[...missing].join(', ')}`);
+    for (const workload of this.renewed) {
+      const left = listStorage(findSame(this.present, workload) ?? workload).filter(
+        (one) => !listStorage(workload).includes(one),
+      );
+      if (left.length > 0)
+        reporter.warn(
+          undefined,
+          `in ${source}, ${serviceOf(workload)} does not mount ${left.join(', ')}; that data stays, out of its reach`,
+        );
+    }
   }
 
   /** Rejects with what the cluster would refuse halfway, and changes nothing. */
@@ -202,18 +220,12 @@ export class RestoreRollout implements Rollout {
   private isSettledJob(workload: Manifest): boolean {
     if (workload.kind !== 'Job' || this.changed.includes(workload)) return false;
     const { status } = findSame(this.existing, workload) as Job;
-    const needed = this.workloads.flatMap((one) => this.dependenciesOf(one).map(({ name }) => name));
-    const isNeeded = needed.includes(serviceOf(workload) ?? '');
+    const isNeeded = this.needed.has(serviceOf(workload) ?? '');
     return isConditionTrue(status, 'Complete') || (isConditionTrue(status, 'Failed') && !isNeeded);
   }
 
-  private dependenciesOf(workload: Manifest) {
-    const { dependencies } = this.content;
-    const findOwner = (name: string) => serviceOf(this.workloads.find((one) => servicesIn(one).includes(name)) ?? {});
-    return servicesIn(workload)
-      .flatMap((name) => dependencies[name] ?? recordedDependencies(workload))
-      .map((one) => ({ ...one, name: findOwner(one.name) ?? one.name }))
-      .filter(({ name }) => name !== serviceOf(workload));
+  private dependenciesOf(workload: Manifest): Startable['dependencies'] {
+    return this.dependencies.get(workload) ?? [];
   }
 
   /** The claims, external files and versions of uploaded images that a workload would wait for in vain. */
@@ -246,6 +258,20 @@ function isOtherRevision(live: LiveWorkload, wanted: LiveWorkload): boolean {
   return (
     live.kind === 'Deployment' && !isStopped(live) && plannedRevision(live) !== plannedRevision(wanted) && hasOwnPins
   );
+}
+
+/** For each workload, the dependencies of all its services, by the services that own their pods. */
+function resolveDependencies(
+  workloads: readonly Manifest[],
+  declared: RecordContent['dependencies'],
+): Map<Manifest, Startable['dependencies']> {
+  const owners = new Map(workloads.flatMap((one) => servicesIn(one).map((name) => [name, serviceOf(one)] as const)));
+  const resolve = (workload: Manifest) =>
+    servicesIn(workload)
+      .flatMap((name) => declared[name] ?? recordedDependencies(workload))
+      .map((one) => ({ ...one, name: owners.get(one.name) ?? one.name }))
+      .filter(({ name }) => name !== serviceOf(workload));
+  return new Map(workloads.map((workload) => [workload, resolve(workload)]));
 }
 
 function findSame<T extends LiveObject>(objects: readonly T[], wanted: LiveObject): T | undefined {

@@ -95,6 +95,48 @@ it('returns by itself after a failure, runs no old Job for that, and goes back n
   expect(await shop.replacedBy(back)).toEqual([]);
 });
 
+it('returns to what ran before, if that was deployed without a release, and leaves other services alone', async () => {
+  const services = (number: number, db: string) => version(number, { db: server(db), worker: server('worker:1') });
+  for (const db of ['db:1', 'db:2']) await shop.up(services(1, db));
+  await deleteRecords(shop.session().objects, (await releases()).slice(1));
+  shop.api.edit(resources.deployments, 'shop/worker', (worker) => {
+    worker.metadata!.annotations!['compose.nestor.dev/stopped'] = '1';
+    worker.spec!.replicas = 0;
+  });
+  const failing = { services: { ...services(1, 'db:2').services, web: server('missing') } };
+  for (let attempt = 0; attempt < 2; attempt++)
+    await expect(shop.up(failing, { named: ['web'] })).rejects.toThrow('Release 2 serves now');
+  expect([container('db').image, container('web').image, spec('worker').replicas]).toEqual(['db:2', 'web:1', 0]);
+  expect(await history()).toEqual(['1 deployed up', '2 deployed ', '3 failed up web', '4 failed up web']);
+});
+
+it('does not take back the update of a database whose failure_action is pause, when another service fails', async () => {
+  const db = (image: string) => server(image, { deploy: { update_config: { failure_action: 'pause' } } });
+  await shop.up(version(1, { db: db('db:1') }));
+  await expect(shop.up(version(1, { db: db('db:2'), web: server('missing') }))).rejects.toThrow(
+    'nestor compose rollback 1',
+  );
+  expect(container('db').image).toBe('db:2');
+});
+
+it('stops a renamed service first, if it has its data in a path of the node', async () => {
+  const database = server('db:1', { volumes: ['/srv/rows:/data'] });
+  await shop.up({ services: { db: database } });
+  await shop.up({ services: { postgres: database } });
+  const lines = shop.lines.filter((line) => /^Removed deployment|^Service postgres created/.test(line));
+  expect(lines).toEqual(['Removed deployment/db', 'Service postgres created']);
+});
+
+it("keeps the claim for an image's VOLUME if the next image cannot be read", async () => {
+  await shop.up({ services: { db: server('db:1') } });
+  shop.api.edit(resources.deployments, 'shop/db', ({ metadata }) => {
+    metadata!.annotations!['compose.nestor.dev/image-facts'] = JSON.stringify({ 'db:1': { volumes: ['/data'] } });
+  });
+  await shop.up({ services: { db: server('db:2') } });
+  expect(shop.lines.join()).toContain('cannot read the image db:2');
+  expect(container('db')).toMatchObject({ image: 'db:2', volumeMounts: [{ mountPath: '/data' }] });
+});
+
 it('leaves a failed service whose failure_action is pause', async () => {
   await shop.up(version(1));
   const web = server('missing', { deploy: { update_config: { failure_action: 'pause' } } });

@@ -2,8 +2,8 @@
 import { type Deployment, resources } from '#api';
 import { type Manifest, objectId } from '#compose';
 import { type RolloutProgress } from '#compose/releases';
-import { formatTime } from '#machinery';
-import { findPortChanges, toInterimRoute } from '../control/handover';
+import { formatTime, UserError } from '#machinery';
+import { findPortChanges, hostsOf, toInterimRoute } from '../control/handover';
 import { inStopOrder } from '../control/removal';
 import { type Goal } from '../control/start-order';
 import { ServiceStarter, type Startable } from '../control/start-services';
@@ -34,7 +34,9 @@ export interface Rollout {
   write(manifest: Manifest): Promise<void>;
   fillVolumes?(observer: Observer): Promise<void>;
   /** Rejects if the rollout has failed although its services are ready. */
-  verify(observer: Observer): Promise<void>;
+  verify(): Promise<void>;
+  /** The same, once the former services have freed their ports. */
+  verifyPorts?(observer: Observer): Promise<void>;
 }
 
 export interface RolloutRun {
@@ -106,17 +108,28 @@ class RolloutSteps {
   }
 
   async finish(): Promise<void> {
-    const { objects, existing, removeLast } = this.rollout;
-    await this.rollout.verify(this.observer);
+    const { objects, existing } = this.rollout;
+    await this.rollout.verify();
     const isNew = (one: Manifest): boolean => !existing.some((live) => objectId(live) === objectId(one));
     // A domain that moves has its new Ingress before it loses the old one.
     const routes = objects.filter((one) => this.isHeldBack(one)).sort((a, b) => Number(isNew(b)) - Number(isNew(a)));
     for (const route of routes) {
-      if (isNew(route) || removeLast.length > 0) await this.waitForBackend(route);
+      const servedByOthers = hostsOf(existing.filter((live) => serviceOf(live) !== serviceOf(route)));
+      if (hostsOf([route]).some((host) => servedByOthers.includes(host))) await this.waitForBackend(route);
       await this.rollout.write(route);
     }
     for (const manifest of objects.filter((one) => toInterimRoute(one) !== undefined))
       await this.rollout.write(manifest);
+    await this.removeLast().catch((error: unknown) => {
+      // The new version serves, so a former pod on a dead machine is no reason to go back.
+      if (!(error instanceof UserError)) throw error;
+      this.session.reporter.warn(undefined, `${error.message}; the next up removes what is left`);
+    });
+    await this.rollout.verifyPorts?.(this.observer);
+  }
+
+  private async removeLast(): Promise<void> {
+    const { removeLast } = this.rollout;
     await this.remove(removeLast.filter(({ kind }) => kind === 'Ingress' || kind === 'CronJob'));
     for (const group of inStopOrder(removeLast.filter(isWorkload))) await this.remove(group);
     // Policies go last, so that no pod is unprotected.
@@ -142,7 +155,7 @@ class RolloutSteps {
   /** A service without a health check has started before it listens. */
   private async waitForBackend(route: Manifest): Promise<void> {
     const { objects } = this.session;
-    const workloads = this.rollout.services.map(({ workload }) => workload);
+    const workloads = this.rollout.services.flatMap(({ workload, start }) => (start ? [workload] : []));
     const backend = workloads.find((one) => one.kind === 'Deployment' && serviceOf(one) === serviceOf(route));
     if (backend === undefined) return;
     await objects.waitUntil(shownName(backend), 'ready', async () => {

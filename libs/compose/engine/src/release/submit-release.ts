@@ -16,7 +16,7 @@ import { type ProjectObjects } from '../state/project-objects';
 import { releaseLabel } from '../state/records';
 import { deleteReleaseObjects, type LiveRelease } from '../state/release-objects';
 import { type Session } from '../state/session';
-import { carryOut } from './carry-out';
+import { carryOut, isOutage } from './carry-out';
 import { type Content, contentKey, digestContent, packContent } from './content';
 import { followRelease } from './follow-release';
 import { Journal } from './journal';
@@ -146,7 +146,7 @@ async function carryOutHere(
   const author = review?.status?.userInfo?.username ?? '';
   const journal = new Journal();
   await around(() =>
-    carryOut(session, { id: randomUUID(), spec: { command, git }, author, content, journal, isTemporary: () => false }),
+    carryOut(session, { id: randomUUID(), spec: { command, git }, author, content, journal, isTemporary: isOutage }),
   );
   return journal.status;
 }

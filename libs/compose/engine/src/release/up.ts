@@ -168,9 +168,7 @@ function reportUnchanged({ reporter }: Session, { content }: PreparedUp): Releas
 function describeUp({ objects }: Session, { content, convergence, existing, pods }: PreparedUp): ReleasePlan {
   const gone = findGone(objects, content, existing);
   const changed = content.services.filter((one) => convergence.replaces(one)).map(({ workload }) => workload);
-  const removedFirst = (content.removesFirst ? gone.filter(isWorkload) : selectBlocking(gone, changed, existing)).map(
-    serviceOf,
-  );
+  const removedFirst = (content.removesFirst ? gone.filter(isWorkload) : selectBlocking(gone, changed)).map(serviceOf);
   const interruptedHosts = hostsOf(existing.filter((one) => removedFirst.includes(serviceOf(one))));
   const portChanges = findPortChanges(content.objects, existing, pods);
   const services = content.services.map((service) => {

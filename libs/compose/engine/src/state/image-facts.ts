@@ -12,6 +12,8 @@ export const imageFactsAnnotation = 'compose.nestor.dev/image-facts';
 export interface ImageFacts extends ImageInspection {
   /** The version that was read, if the image is an upload. */
   readonly uploadId?: string;
+  /** The image could not be read, so this is what the service's previous image declared. */
+  readonly isAssumed?: boolean;
 }
 
 /** By the image's name in the Compose file. */

@@ -30,6 +30,8 @@ export interface ReleaseRecord {
   readonly isDirty?: boolean;
   /** For a failed release: the number of the release that it has returned to. */
   readonly returnedTo?: number;
+  /** The digest of the project after that return, which has left the Jobs alone. */
+  readonly returnedDigest?: string;
 }
 
 export interface RecordContent {
@@ -60,8 +62,13 @@ export function findCurrent(records: readonly ReleaseRecord[]): ReleaseRecord | 
   return last?.status === 'deployed' ? last : records.find(({ number }) => number === last?.returnedTo);
 }
 
-export async function markReturn(objects: ProjectObjects, failed: ReleaseRecord, target: ReleaseRecord): Promise<void> {
-  const patch = { data: { returnedTo: String(target.number) } };
+export async function markReturn(
+  objects: ProjectObjects,
+  failed: ReleaseRecord,
+  target: ReleaseRecord,
+  returnedDigest: string,
+): Promise<void> {
+  const patch = { data: { returnedTo: String(target.number), returnedDigest } };
   await ignoring(objects.client.patch(resources.configMaps, recordKey(objects, failed), 'merge', patch), 'NotFound');
 }
 

@@ -41,6 +41,35 @@ export function readDeployedFacts(services: readonly ServicePlan[], existing: re
   );
 }
 
+/**
+ * Completes `facts` where an image has not been read, with the `VOLUME`s and the `HEALTHCHECK` of the image that the service has now.
+ * Otherwise a database would lose its claim, and start empty.
+ */
+export function withDeployedDeclarations(
+  services: readonly ServicePlan[],
+  facts: FactsByService,
+  deployed: FactsByService,
+): FactsByService {
+  const completed = new Map(facts);
+  for (const { name, workload } of services) {
+    const earlier = deployed.get(name);
+    if (earlier === undefined) continue;
+    const images = [...new Set(containersOf(workload.spec?.template).map(({ image = '' }) => image))];
+    const entries = images.flatMap((image, index) => {
+      const predecessor = earlier[image] ?? Object.values(earlier)[index];
+      const assumed = predecessor && {
+        volumes: predecessor.volumes,
+        healthcheck: predecessor.healthcheck,
+        isAssumed: true,
+      };
+      const own = facts.get(name)?.[image] ?? assumed;
+      return own === undefined ? [] : [[image, own] as const];
+    });
+    completed.set(name, Object.fromEntries(entries));
+  }
+  return completed;
+}
+
 /** Reads each image at most once. As in Docker, a tag that is known is looked up again only with `pull_policy: always`. */
 export class ImageInspector {
   private readonly inspections = new Map<string, Promise<ImageFacts | undefined>>();
@@ -57,7 +86,9 @@ export class ImageInspector {
       const found = containersOf(service.workload.spec?.template).map(async ({ image = '', imagePullPolicy }) => {
         const uploadId = this.request.uploads.get(taggedName(image) ?? '');
         const mayHaveMoved = imagePullPolicy === 'Always' && uploadId === undefined;
-        const earlier = known.map((one) => one?.[image]).find((one) => one !== undefined && one.uploadId === uploadId);
+        const earlier = known
+          .map((one) => one?.[image])
+          .find((one) => one !== undefined && !one.isAssumed && one.uploadId === uploadId);
         const read = () => this.read(service, { image, imagePullPolicy }, uploadId);
         const facts = earlier && !mayHaveMoved ? earlier : await getOrCreate(this.inspections, image, read);
         return facts === undefined ? [] : [[image, facts] as const];
@@ -91,7 +122,7 @@ export class ImageInspector {
       if (!mayBeElsewhere && !hasReason(error, 'Forbidden')) throw error;
       cause = errorMessage(error).split('\n')[0] ?? '';
     }
-    const effect = 'so its tag is not fixed to a digest, and its VOLUME and HEALTHCHECK do not count';
+    const effect = 'so its tag is not fixed to a digest, and a new VOLUME or HEALTHCHECK in it does not count';
     this.request.warn(undefined, `cannot read the image ${container.image} (${cause}), ${effect}`);
     return undefined;
   }

@@ -129,7 +129,7 @@ export class Planner {
     const gone = findGone(plan).filter(isWorkload);
     const check = (removed: readonly LiveObject[]): Promise<void> =>
       checkAdmission(objects, target.quotas, { changed, existing, removed, services: plan.services, pods });
-    const blocking = this.removesFirst ? gone : selectBlocking(gone, [...replaced], existing);
+    const blocking = this.removesFirst ? gone : selectBlocking(gone, [...replaced]);
     try {
       await check(blocking);
     } catch (error) {

@@ -5,6 +5,7 @@ import { type Pins, readPins, uploadedImages } from '#images/pins';
 import { ignoring, UserError } from '#machinery';
 import { declaredDependencies } from '../control/lifecycle';
 import { formatServices, isDeclared, selectAnonymousVolumes } from '../control/removal';
+import { readImageFacts } from '../state/image-facts';
 import { findNodePaths } from '../state/node-paths';
 import { Observer } from '../state/observer';
 import { type LivePod } from '../state/pod-state';
@@ -20,7 +21,13 @@ import { reportKeptVolumes, VolumeCopier } from './copy-volumes';
 import { type FilesContent, type PlannedService } from './files-content';
 import { findGone } from './gone-objects';
 import { findImageVolumes, type ImageVolumes } from './image-volumes';
-import { applyImageFacts, type FactsByService, ImageInspector, readDeployedFacts } from './inspect-images';
+import {
+  applyImageFacts,
+  type FactsByService,
+  ImageInspector,
+  readDeployedFacts,
+  withDeployedDeclarations,
+} from './inspect-images';
 import { Planner } from './planner';
 import { planCronJobs } from './scheduled-services';
 import {
@@ -46,7 +53,7 @@ export interface PreparedUp {
 /** What runs, and what the cluster offers. */
 interface ClusterFacts extends Pick<PreparedUp, 'existing' | 'pods' | 'releases'> {
   readonly target: Target & Awaited<ReturnType<typeof describeLimits>>;
-  /** Only with `releases`. */
+  /** The latest uploads. Only with `releases`, or for a project that a Release has deployed. */
   readonly uploads: Pins | undefined;
 }
 
@@ -79,13 +86,14 @@ export async function prepareUp(session: Session, given: Project, flags: UpReque
   const goneFrom = (plan: Plan): LiveObject[] => findGone(objects, { ...plan, dependencies, flags: request }, existing);
   const planner = new Planner({ ...facts, project, warn, objects, request, findGone: goneFrom });
   const preparation = { ...facts, session, project, request, planner };
-  const hasNodeInspection = releases !== undefined && !target.isSimulated;
+  // What a release has deployed keeps its volumes, also in an `up` that is no release.
+  const usesImageFacts = (releases !== undefined && !target.isSimulated) || existing.some(readImageFacts);
   const {
     plan,
     pins,
     facts: imageFacts,
     volumes,
-  } = await (hasNodeInspection ? planWithNodes : planWithLocalImages)(preparation);
+  } = await (usesImageFacts ? planWithNodes : planWithLocalImages)(preparation);
 
   planner.reportVisibleValues(plan);
   const scheduled = plan.services.filter(({ schedule }) => schedule !== undefined);
@@ -154,10 +162,15 @@ async function readCluster({ cluster, objects }: Session, { oneOff }: UpRequest)
     findNodePaths(objects, owned),
     objects.list(resources.pods),
     isRemote ? (oneOff === undefined ? findReleaseObjects : listReleaseObjects)(objects) : undefined,
-    isRemote ? ignoring(client.list(uploadedImages, { namespace }), 'NotFound', 'Forbidden') : undefined,
+    cluster.local?.isServer !== false
+      ? ignoring(client.list(uploadedImages, { namespace }), 'NotFound', 'Forbidden')
+      : undefined,
   ]);
   const target = { ...machine, ...limits, nodePaths, claims: volumesByClaim(existing) };
-  const uploads = releases && new Map(uploaded?.items.map(({ spec }) => [spec.image, spec.versions[0]?.id ?? '']));
+  const uploads =
+    releases !== undefined || existing.some(readImageFacts)
+      ? new Map(uploaded?.items.map(({ spec }) => [spec.image, spec.versions[0]?.id ?? '']))
+      : undefined;
   return { existing, pods, releases, target, uploads };
 }
 
@@ -197,7 +210,8 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
   const asInFiles = planner.convert(deployedImages(existing), { readsImagesLater: true }).services;
   const targetWith = (facts: FactsByService) =>
     applyImageFacts(asInFiles, facts, { project, warn, oneOff: request.oneOff });
-  const deployed = readDeployedFacts(asInFiles, existing);
+  const recorded = readDeployedFacts(asInFiles, existing);
+  const deployed = withDeployedDeclarations(asInFiles, recorded, recorded);
   const asDeployed = { ...targetWith(deployed), readsImagesLater: true };
   const draft = await planner.plan(deployedImages(existing), asDeployed);
   const chosen = await buildOrKeep(preparation, draft);
@@ -223,7 +237,8 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
   );
   const uploads = new Map([...latest, ...kept, ...chosen.pins]);
   const observer = new Observer(session, request.waitTimeout * 1000);
-  const facts = await new ImageInspector({ objects, observer, warn, existing, uploads }).inspect(outdated, deployed);
+  const read = await new ImageInspector({ objects, observer, warn, existing, uploads }).inspect(outdated, deployed);
+  const facts = withDeployedDeclarations(asInFiles, read, deployed);
   observer.endWaiting();
   const fromImages = targetWith(facts);
   for (const service of outdated.filter((one) => !deployed.has(one.name) && convergence.findLive(one))) {
