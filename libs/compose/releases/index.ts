@@ -12,4 +12,5 @@ export {
   type RolloutStep,
   describeRelease,
   shortAuthorName,
+  workloadAnnotations,
 } from './src/release';

@@ -3,6 +3,13 @@ import { type DeepReadonly, type KubernetesObject } from '#machinery';
 
 export const releaseControllerName = 'release-controller';
 
+/** The annotations of a project's workloads that gateways read too. The engine describes them where it writes them. */
+export const workloadAnnotations = {
+  digest: 'compose.nestor.dev/digest',
+  imageFacts: 'compose.nestor.dev/image-facts',
+  startedBy: 'compose.nestor.dev/started-by',
+} as const;
+
 /** The user who created a Release, as the gateway authenticated them. */
 interface ReleaseAuthor {
   readonly username: string;

@@ -1,5 +1,7 @@
-import { isFinished, type Release, releases } from '#compose/releases';
-import { type Clock, type DeepReadonly, isObject, jsonEquals } from '#machinery';
+import { posix } from 'node:path';
+import { type Deployment } from '#api';
+import { isFinished, type Release, releases, workloadAnnotations } from '#compose/releases';
+import { type Clock, type DeepReadonly, isObject, isStringList, jsonEquals, tryParseJson } from '#machinery';
 import { cachedObjects } from '../../extensions/uploads/image-users';
 import { type AdmissionPlugin, type AdmissionRequest, refusal } from '../admission';
 
@@ -21,6 +23,8 @@ export function releaseAdmission(clock: Clock): AdmissionPlugin {
       Object.assign(release.spec, { author, submittedAt: new Date(clock.now()).toISOString() });
     },
     validate(request) {
+      if (request.operation === 'UPDATE' && request.resource.definition.group === 'apps')
+        return protectImageVolumes(request);
       if (request.object === undefined || !isRelease(request)) return;
       const { spec } = request.object as Release;
       const old = request.old as DeepReadonly<Release> | undefined;
@@ -31,6 +35,34 @@ export function releaseAdmission(clock: Clock): AdmissionPlugin {
         throw refusal(request, 'the spec of a release cannot change, except that cancel can be set');
     },
   };
+}
+
+/** `nestor compose up` of version 0.3.0 cannot read an image's `VOLUME`s. It would restart a database without the claim that has its data. */
+function protectImageVolumes(request: AdmissionRequest): void {
+  const [before, after] = [request.old, request.object] as (DeepReadonly<Deployment> | undefined)[];
+  const facts = before?.metadata?.annotations?.[workloadAnnotations.imageFacts];
+  if (facts === undefined) return;
+  const has = (annotation: string): boolean => after?.metadata?.annotations?.[annotation] !== undefined;
+  const isFromEarlierCommand =
+    has(workloadAnnotations.digest) && !has(workloadAnnotations.imageFacts) && !has(workloadAnnotations.startedBy);
+  const images = tryParseJson(facts);
+  if (!isFromEarlierCommand || !isObject(images)) return;
+  const declared = Object.values(images).flatMap((image) =>
+    isObject(image) && isStringList(image['volumes']) ? image['volumes'] : [],
+  );
+  const paths = new Set(declared.map((path) => posix.resolve('/', path)));
+  const kept = new Set(listMountPaths(after));
+  const lost = listMountPaths(before).find((path) => paths.has(path) && !kept.has(path));
+  if (lost !== undefined)
+    throw refusal(
+      request,
+      `it would lose the volume with the data of ${lost}; deploy this project with nestor 0.4.0 or later`,
+    );
+}
+
+function listMountPaths(workload: DeepReadonly<Deployment> | undefined): string[] {
+  const containers = workload?.spec?.template.spec?.containers ?? [];
+  return containers.flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ mountPath }) => mountPath));
 }
 
 function checkRoom(request: AdmissionRequest): void {

@@ -1,13 +1,14 @@
 // On a cluster with releases, a workload names its images by digest, and has what a node has read from them.
 import { type Container, type PodTemplateSpec } from '#api';
+import { workloadAnnotations } from '#compose/releases';
 import { type ImageInspection, readPins, taggedName } from '#images/pins';
 import { type DeepReadonly, tryParseJson } from '#machinery';
 import { type LivePod } from './pod-state';
 import { type LiveObject } from './project-objects';
-import { type LiveWorkload, selectPods } from './service-state';
+import { type LiveWorkload, revisionAnnotation, selectPods } from './service-state';
 
 /** On a workload: `ImageFactsByName`, as JSON. Absent until the first replacement of its pods by this version. */
-export const imageFactsAnnotation = 'compose.nestor.dev/image-facts';
+export const imageFactsAnnotation = workloadAnnotations.imageFacts;
 
 export interface ImageFacts extends ImageInspection {
   /** The version that was read, if the image is an upload. */
@@ -54,8 +55,7 @@ export function withRunningDigests<Workload extends LiveWorkload>(
   pods: readonly LivePod[],
 ): Workload {
   const copy = structuredClone(workload);
-  const revisionOf = (pod?: DeepReadonly<PodTemplateSpec>) =>
-    pod?.metadata?.annotations?.['compose.nestor.dev/revision'];
+  const revisionOf = (pod?: DeepReadonly<PodTemplateSpec>) => pod?.metadata?.annotations?.[revisionAnnotation];
   const pod = selectPods(workload, pods).find((one) => revisionOf(one) === revisionOf(workload.spec?.template));
   const statuses = [...(pod?.status?.containerStatuses ?? []), ...(pod?.status?.initContainerStatuses ?? [])];
   addDigests(copy.spec?.template as PodTemplateSpec | undefined, ({ name, image = '' }) => {

@@ -1,6 +1,7 @@
 import { type CronJob, type Job, type PersistentVolumeClaim, type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { digestOf, labelValue, type Manifest, objectId, projectLabel, serviceLabel, volumeAnnotation } from '#compose';
+import { workloadAnnotations } from '#compose/releases';
 import {
   type Clock,
   type DeepReadonly,
@@ -16,7 +17,7 @@ export type LiveObject = DeepReadonly<KubernetesObject> & { readonly kind: strin
 export type Change = 'created' | 'updated' | 'unchanged';
 
 /** On each object: the digest of what `up` wrote. Objects without it are not Nestor's to change or delete. */
-export const digestAnnotation = 'compose.nestor.dev/digest';
+export const digestAnnotation = workloadAnnotations.digest;
 /** On each object: digests of the paths of the Compose files that `up` was given, with commas between them. */
 export const originAnnotation = 'compose.nestor.dev/declared-in';
 const STATE_LIMIT_MS = 10 * 60_000;

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { type PodTemplateSpec } from '#api';
 import { digestOf, type ServicePlan } from '#compose';
+import { workloadAnnotations } from '#compose/releases';
 import { annotatePins, pinAnnotation, type Pins, readPins } from '#images/pins';
 import { compareText, type DeepReadonly } from '#machinery';
 import { type LiveObject, serviceOf } from './project-objects';
@@ -19,7 +20,7 @@ export const dependsOnAnnotation = 'compose.nestor.dev/depends-on';
 export const formatAnnotation = 'compose.nestor.dev/format';
 
 /** On a workload: the rollout that has last started it. A rollout that goes on after a crash starts no Job twice. */
-const stampAnnotation = 'compose.nestor.dev/started-by';
+const stampAnnotation = workloadAnnotations.startedBy;
 
 export function hasStamp(workload: LiveObject | undefined, stamp: string | undefined): boolean {
   return stamp !== undefined && workload?.metadata?.annotations?.[stampAnnotation] === stamp;
