@@ -303,6 +303,15 @@ export function describeComponents(cluster: NestorCluster): void {
         await federation.purge();
       }
     },
+    // It runs only on servers, where test/server/releases tests it. A cluster without it must take no Release, which would wait for ever.
+    'release-controller': async () => {
+      const release = JSON.stringify({
+        metadata: { name: 'shop' },
+        spec: { project: 'shop', command: 'up', contentDigest: '' },
+      });
+      const path = '/apis/compose.nestor.dev/v1alpha1/namespaces/default/releases';
+      await expect(cluster.kubectlWith(release, 'create', '--raw', path, '-f', '-')).rejects.toThrow('NotFound');
+    },
     // Its other tests are in test/e2e/dashboard.
     dashboard: async () => {
       expect((await cluster.nestor('dashboard', '--url')).stdout).toMatch(/^https:\/\/localhost:\d+\/login#code=\S+$/m);
