@@ -21,8 +21,16 @@ import { type Content, contentKey, digestContent, packContent } from './content'
 import { followRelease } from './follow-release';
 import { Journal } from './journal';
 
+/** By who carries the release out. */
+const afterInterruption = {
+  controller: 'A release that has begun goes on. The same command follows it again, and nestor compose cancel ends it.',
+  command: 'Updated services keep running, and no release has them until you run the command again.',
+};
+
 export interface Submission extends Pick<ReleaseSpec, 'command' | 'fingerprint' | 'images' | 'git'> {
   readonly content: Content;
+  /** The lines to print first. */
+  readonly plan?: readonly string[];
   /** Pairs of name and ID: the versions of uploaded images that the servers must keep while the release waits. */
   readonly pins: Iterable<readonly [string, string]>;
   /** The project's Releases. Undefined if the cluster has no release controller. */
@@ -53,12 +61,11 @@ export class ReleaseFailure extends UserError {
 
 /** Resolves when the release has succeeded. Rejects with `ReleaseFailure` if it has ended otherwise. */
 export async function submitRelease(session: Session, submission: Submission): Promise<ReleaseOutcome> {
+  const { onRelease, reporter } = session;
+  onRelease?.(afterInterruption[submission.releases === undefined ? 'command' : 'controller']);
+  for (const line of submission.plan ?? []) reporter.say(reporter.escape(line));
   const release = submission.releases && (await findOrCreate(session, submission, submission.releases));
-  session.onRelease?.(
-    release === undefined
-      ? 'Updated services keep running, and no release has them until you run the command again.'
-      : 'A release that has begun goes on. The same command follows it again, and nestor compose cancel ends it.',
-  );
+  if (release === undefined) onRelease?.(afterInterruption.command);
   const status = await (release === undefined ? carryOutHere(session, submission) : followRelease(session, release));
   const { phase = 'Failed', number, returnedTo, failedServices, snapshots } = status;
   const outcome = { phase, number, returnedTo, failedServices, snapshots };

@@ -103,10 +103,7 @@ function submitUp(
   git: Awaited<ReturnType<typeof readGitState>>,
 ) {
   const { content, convergence, releases } = prepared;
-  const { reporter } = session;
   const changes = formatChanges({ ...plan, services: plan.services.filter(({ action }) => action !== 'keep') });
-  if (changes.length > 0)
-    for (const line of ['Plan:', ...changes.map((one) => `  ${one}`)]) reporter.say(reporter.escape(line));
   const workloads = content.services.map((service) => convergence.preview(service));
   const images = formatServiceImages(workloads);
   // The revisions of the workloads cover the data, with a salt.
@@ -116,6 +113,7 @@ function submitUp(
   ];
   return submitRelease(session, {
     content,
+    plan: changes.length === 0 ? [] : ['Plan:', ...changes.map((line) => `  ${line}`)],
     releases,
     git,
     images,
