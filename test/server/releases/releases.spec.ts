@@ -112,7 +112,8 @@ describe('releases on a server', () => {
   it('runs a scheduled service with its variables, and reports a run that fails', async () => {
     const command = ['sh', '-c', 'echo no $$WHAT; exit 3'];
     const report = { image: 'app', command, environment: { WHAT: 'paper' }, 'x-nestor': { schedule: '@every 3s' } };
-    await lab.compose('ann', 'up', { report });
+    // web may still be from bob's file, which has another path.
+    await lab.compose('ann', 'up --remove-orphans', { report });
     const why = () => lab.as('ann', 'nestor why --context ann -n shop 2>&1 || true');
     await eventually(async () => expect(await why()).toMatch(/cronjob\/report[^]*no paper/), 90_000);
   });
