@@ -301,7 +301,12 @@ describe('actions of the dashboard', () => {
       /Cancelled, returned to #6.*was cancelled.*Not finished Start web.*posts snapshot-1/,
     );
     await admin.context().close();
+    // The other tests' page has begun to watch Releases too, and the browser would log the end of that watch as an error.
+    const shown = page.url();
+    await page.goto('about:blank');
     await cluster.kubectl('delete', crd);
+    await page.goto(shown);
+    await page.getByRole('main').waitFor();
   });
 
   it('scales with the keyboard', async () => {
