@@ -71,7 +71,7 @@ describe('releases of an application with PostgreSQL on three servers', () => {
     expect(await query('select count(*) from runs')).toBe('0');
   });
 
-  it("finishes a release whose leader's machine loses its power during the migration", async () => {
+  it("finishes a release after all processes on its leader's machine are killed during the migration", async () => {
     const wait = 'until [ -n "$$(psql -h db -Atc "select * from signals")" ]; do sleep 1; done';
     const release = deploy(`${wait}; psql -h db -c "insert into runs values ('once')"`);
     await release.printed(/Service migrate is running/);

@@ -23,6 +23,16 @@ export function isStopped({ metadata }: LiveObject): boolean {
   return metadata?.annotations?.[stoppedKey] !== undefined;
 }
 
+/** Whether the object is a Job that has neither finished nor been suspended. */
+export function isRunningJob(object: LiveObject): boolean {
+  const { spec, status } = object as Job;
+  return (
+    object.kind === 'Job' &&
+    spec?.suspend !== true &&
+    !['Complete', 'Failed'].some((type) => isConditionTrue(status, type))
+  );
+}
+
 /** Whether a new pod starts beside its predecessor, and so cannot have the same address. */
 export function overlaps(workload: object): boolean {
   return Boolean((workload as Deployment).spec?.strategy?.rollingUpdate?.maxSurge);

@@ -1,10 +1,9 @@
 // Carries a release from its start to its end. The release controller runs this, and so does the command where there is none.
-import { type Job } from '#api';
 import { digestOf, labelValue, type Manifest } from '#compose';
 import { isFinished, type ReleaseSpec, type RolloutProgress } from '#compose/releases';
-import { ApiError, errorMessage, formatKey, formatTime, isConditionTrue } from '#machinery';
+import { ApiError, errorMessage, formatKey, formatTime } from '#machinery';
 import { hasData, type Snapshot, takeSnapshot } from '../control/snapshot';
-import { stopWorkload } from '../control/workload-control';
+import { isRunningJob, stopWorkload } from '../control/workload-control';
 import { afterServiceFailure, ServiceFailure } from '../state/observer';
 import { hasPods, type LiveObject, serviceOf } from '../state/project-objects';
 import {
@@ -334,15 +333,6 @@ class ReleaseRun {
 /** Whether the error says nothing about the release, because the API could not answer. */
 export function isOutage(error: unknown): boolean {
   return error instanceof ApiError && (error.code >= 500 || error.code === 429);
-}
-
-function isRunningJob(object: LiveObject): boolean {
-  const { spec, status } = object as Job;
-  return (
-    object.kind === 'Job' &&
-    spec?.suspend !== true &&
-    !['Complete', 'Failed'].some((type) => isConditionTrue(status, type))
-  );
 }
 
 /** Declared configs and secrets are overwritten under their names, which changes no workload. */

@@ -42,7 +42,7 @@ export function takeVolumeSnapshots(
       client.create(volumeSnapshots, { metadata, spec: { source: { persistentVolumeClaimName: claim } } }),
       'AlreadyExists',
     );
-    let cause = 'its machine does not respond';
+    let cause = 'it is not ready after two minutes; see nestor volume list';
     const ready = await pollUntil(clock, { timeoutMs: SNAPSHOT_LIMIT_MS, intervalMs: POLL_MS }, async () => {
       const snapshot = await client.get(volumeSnapshots, key);
       cause = snapshot.status?.error?.message ?? cause;

@@ -1,4 +1,4 @@
-import { type Deployment, type Job, type PodTemplateSpec } from '#api';
+import { type Deployment, type PodTemplateSpec } from '#api';
 import { type Manifest, objectId } from '#compose';
 import {
   annotatePins,
@@ -10,11 +10,12 @@ import {
   readPins,
   selectPins,
 } from '#images/pins';
-import { type DeepReadonly, isConditionTrue, jsonEquals } from '#machinery';
+import { type DeepReadonly, jsonEquals } from '#machinery';
 import { addressKeyAnnotation, restartAnnotation } from '#pods';
 import { nameDomainPort } from '../control/handover';
 import {
   hasExited,
+  isRunningJob,
   isStopped,
   keepOldestPods,
   listPods,
@@ -110,10 +111,7 @@ export class Convergence {
 
   hasEndedJob(service: PlannedService): boolean {
     const live = this.findLive(service);
-    return (
-      live?.kind === 'Job' &&
-      (isStopped(live) || ['Complete', 'Failed'].some((type) => isConditionTrue((live as Job).status, type)))
-    );
+    return live?.kind === 'Job' && (isStopped(live) || !isRunningJob(live));
   }
 
   /** The services that an older version has started, so that their next pods cannot inherit their addresses. */

@@ -1,7 +1,7 @@
 // The part of `up` that needs the files and the builder. It changes no service.
 import { type Deployment, resources } from '#api';
 import { type Plan, type Project, type Target, type Warn } from '#compose';
-import { type Pins, readPins, uploadedImages } from '#images/pins';
+import { imageNamesOf, type Pins, readPins, uploadedImages } from '#images/pins';
 import { ignoring, UserError } from '#machinery';
 import { declaredDependencies } from '../control/lifecycle';
 import { formatServices, isDeclared, selectAnonymousVolumes } from '../control/removal';
@@ -131,6 +131,7 @@ export async function prepareUp(session: Session, given: Project, flags: UpReque
     memberNames(services.find((one) => one.name === name)!).some((member) =>
       ['pause', 'continue'].includes(project.services[member]?.deploy?.update_config?.failure_action ?? ''),
     );
+  const usedImages = new Set(plan.services.flatMap(({ workload }) => imageNamesOf(workload.spec?.template.spec)));
   const content: FilesContent = {
     type: 'files',
     files: objects.files,
@@ -140,7 +141,8 @@ export async function prepareUp(session: Session, given: Project, flags: UpReque
     declared: [...plan.declared],
     dependencies,
     pins: [...pins],
-    uploads: uploads && [...uploads],
+    // Only the images of this project, because the servers keep each of these versions while the release waits.
+    uploads: uploads && [...uploads].filter(([image]) => usedImages.has(image)),
     localImageIds: volumes && [...volumes.imageIds],
     renewedClaims: selectAnonymousVolumes(objects, existing, renewed).claims.map(({ metadata }) => metadata?.uid ?? ''),
     removesFirst: planner.removesFirst,
