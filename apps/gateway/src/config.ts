@@ -217,7 +217,7 @@ export interface GatewayConfig {
    * connection, since certificates are renewed.
    */
   readonly agents?: () => { readonly certificatePem: string; readonly keyPem: string; readonly caPem: string };
-  /** Whether the cluster has a release controller. */
+  /** Whether a release-controller runs in this cluster. Only then does the gateway serve the Release resource and create its roles. */
   readonly servesReleases?: boolean;
   /** Where uploaded images are kept. It needs `agents`, whose certificate the gateways of the other servers accept. */
   readonly uploads?: {

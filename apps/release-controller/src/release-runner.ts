@@ -12,7 +12,7 @@ const RETRY_MS = 1000;
 
 interface Task {
   readonly namespace: string;
-  /** The value of `spec.cancel` with which it began. */
+  /** The value of `spec.cancel` when the task started. A change restarts the task. */
   readonly cancel: string | undefined;
   readonly abort: AbortController;
   /** Never rejects. */
@@ -82,7 +82,7 @@ export class ReleaseRunner {
   private async carryOut(cached: Stored<Release>, signal: AbortSignal): Promise<void> {
     const release = await this.readUnfinished(cached);
     if (release === undefined) return;
-    // Most clusters never have a release.
+    // Loaded on first use, so that a cluster without releases does not keep the engine in memory.
     const { continueRelease } = await import('#compose/engine');
     const author = new AbortableClient(this.clientForAuthorOf(release), signal);
     try {
@@ -101,7 +101,7 @@ export class ReleaseRunner {
     await this.deleteContent(release);
   }
 
-  /** The cache may lack the last progress. */
+  /** Reads the Release from the API, because the cache may lack its latest status. Undefined if it has finished or is gone. */
   private async readUnfinished(cached: Stored<Release>): Promise<Stored<Release> | undefined> {
     const release = await ignoring(this.client.get(releases, objectKey(cached)), 'NotFound');
     const isSame = release?.metadata?.uid === cached.metadata.uid;

@@ -18,14 +18,14 @@ import { type Decision, decideQueue } from './queue';
 import { ReleaseRunner } from './release-runner';
 
 const definitionName = `${releases.plural}.${releases.group}`;
-/** No namespace has this name. */
+/** The queue key that checks whether the CRD exists. The slash keeps it apart from the names of namespaces. */
 const DISCOVER = '/discover';
 
 /** Keeps the queue of releases in each namespace, whose name is the key. It watches nothing until a gateway has created the CRD. */
 @KeyReconciler({ name: 'releases', keys: [DISCOVER] })
 export class ReleaseReconciler implements KeyReconciler {
   private active: TemporaryWatches | undefined;
-  /** Absent until it shows all writes of the previous leader. */
+  /** The informer for Releases. Absent until its cache has all writes of the previous leader. */
   private informer: Informer<Release> | undefined;
 
   constructor(

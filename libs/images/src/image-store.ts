@@ -240,7 +240,7 @@ export class ImageStore {
     return this.reclaimer.prune(all, onlyIds);
   }
 
-  /** The images that `prune` would remove now. */
+  /** Lists the unused, unpinned images that `prune` would delete, for its plan. With `all`, also those that have a name. */
   listPrunable(all: boolean): Promise<readonly Pick<ImageStatus, 'id' | 'tags'>[]> {
     return this.reclaimer.listPrunable(all);
   }

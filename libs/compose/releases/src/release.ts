@@ -64,7 +64,7 @@ export type ReleasePhase =
 
 export interface RolloutStep {
   /**
-   * In this order: snapshot the replicated volumes; remove what is in the way; write all objects that are no services, and fill new
+   * In this order: snapshot the replicated volumes; remove what is in the way; write all objects other than workloads, and fill new
    * volumes; start a service; switch the domains, and remove what is no longer needed.
    */
   readonly action: 'snapshot' | 'remove' | 'write' | 'start' | 'finish';
@@ -85,20 +85,20 @@ export interface ReleaseStatus {
   readonly phase?: ReleasePhase;
   /** As in `nestor compose releases`. Absent until the release starts, and if it ends without a record. */
   readonly number?: number;
-  /** For whom it waits, or what serves now. */
+  /** While it waits, the release and author ahead of it. After a failure, which release serves now. */
   readonly message?: string;
   /** The digest of the project before the first step, with the versions of its configs and secrets. */
   readonly startDigest?: string;
-  /** The services that were running as Jobs before the first step, and that no service waits for. The way back restores them. */
+  /** The services that were running as Jobs before the first step, and that no service waits for. The automatic rollback restores them. */
   readonly workers?: readonly string[];
-  /** What ran before could not be recorded, so no record is a safe way back. */
+  /** What ran before could not be recorded, so no record is safe to roll back to. */
   readonly hasNoWayBack?: boolean;
   readonly rollout?: RolloutProgress;
   /** Why it has failed. */
   readonly failure?: string;
   /** The services that have failed. */
   readonly failedServices?: readonly string[];
-  /** The way back, after a failure. */
+  /** The progress of the automatic rollback after a failure. */
   readonly returning?: RolloutProgress;
   /** The number of the release that runs again. */
   readonly returnedTo?: number;

@@ -4,7 +4,7 @@ import { errorMessage, parseCronSchedule } from '#machinery';
 import { dependenciesOf, networkOwnerOf } from '../project';
 import { type Manifest, type ServiceContext } from './context';
 
-/** Undefined for other services. @throws ComposeError */
+/** Validates `x-nestor.schedule` and returns it. Undefined if the service has none. @throws ComposeError */
 export function scheduleOf(context: ServiceContext): string | undefined {
   const { project, name, service } = context;
   const schedule = service['x-nestor']?.schedule;

@@ -29,7 +29,7 @@ export const readPhase = ({ status }: Release): ReleasePhase => status?.phase ??
 export const isUnderWay = (release: Release): boolean =>
   ['Waiting', 'Running', 'Returning'].includes(readPhase(release));
 
-/** As the labels of the project's objects have it. */
+/** The project's name in the form of a label value, which is how the project's other objects carry it. */
 export const readProjectName = ({ metadata, spec }: Release): string =>
   metadata?.labels?.[releaseLabel] ?? spec.project;
 
@@ -49,7 +49,7 @@ export function mergeReleases(configMaps: readonly ConfigMap[], releases: readon
   const isRecorded = ({ metadata }: Release): boolean => records.some(({ id }) => id === metadata?.uid);
   const lastRecorded = releases.findLastIndex(isRecorded);
   const since = releases.filter((one, index) => !isRecorded(one) && (index > lastRecorded || isUnderWay(one)));
-  // A release that has stopped halfway without a record leaves a mixture of two.
+  // If a release stopped halfway without a record, some services run its version, so no release is current.
   const lastEnded = since.findLast((one) => !isUnderWay(one) && one.status?.rollout !== undefined)?.status;
   const isMixed = lastEnded?.number !== undefined || ['Replaced', 'Interrupted'].includes(lastEnded?.phase ?? '');
   const last = records.at(-1);
@@ -71,7 +71,7 @@ function readRecord(record: Readonly<Record<string, string>>, release: Release |
     key: `record ${number}`,
     number: Number(number),
     time,
-    // Members can edit a record, but not the author of a Release.
+    // Prefer the author that the gateway wrote into the Release: any editor of the namespace can change the record's ConfigMap.
     author: release?.spec.author?.username ?? author,
     phase: readRecordPhase(status),
     command,

@@ -16,7 +16,7 @@ export function releaseAdmission(clock: Clock): AdmissionPlugin {
     mutate(request) {
       if (request.operation !== 'CREATE' || !isRelease(request)) return;
       const release = request.object as Release;
-      // The schema refuses it.
+      // Schema validation will reject an object without a spec.
       if (!isObject(release.spec)) return;
       const { name: username, uid, groups } = request.user;
       const author = { username, groups: [...groups], ...(uid !== undefined && { uid }) };

@@ -23,7 +23,7 @@ export function hostsOf(objects: readonly LiveObject[]): string[] {
 
 /**
  * Names the domain's port in the template of new pods. The converter does not, because that would replace the pods of earlier versions.
- * @param objects the project's objects that are no services
+ * @param objects the project's objects other than workloads
  */
 export function nameDomainPort(workload: Manifest, objects: readonly LiveObject[]): void {
   const port = objects.map((one) => serviceOf(one) === serviceOf(workload) && domainPortOf(one)).find(Boolean);

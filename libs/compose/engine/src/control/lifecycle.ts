@@ -85,7 +85,7 @@ export async function start(session: Session, named: Named, options: WaitOptions
   if (problem !== undefined) throw new UserError(`${problem}; nestor compose up creates it`);
 }
 
-/** A run that has begun goes on. */
+/** Suspends or resumes the CronJobs of the selected services. A Job that is already running continues. */
 async function suspendSchedules({ objects, reporter, owned, services }: Selection, suspend: boolean): Promise<void> {
   for (const one of owned.filter((object) => isScheduled(object) && services.includes(serviceOf(object) ?? ''))) {
     await objects.patch(one, { spec: { suspend } });

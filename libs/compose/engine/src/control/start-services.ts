@@ -91,7 +91,7 @@ export class ServiceStarter {
     const order = this.decide();
     const startable = order.listStartable();
     const starts = this.services.filter(({ name }) => startable.includes(name)).map((one) => this.start(one, order));
-    // No write may still be under way when the way back begins.
+    // No write may still be under way when the automatic rollback begins.
     for (const result of await Promise.allSettled(starts)) if (result.status === 'rejected') throw result.reason;
     // An unchanged service lets its dependents start at once.
     if (startable.length > 0) await this.startPossible();

@@ -146,7 +146,7 @@ async function endPods(
   }
 }
 
-/** Starts the replicas that are stopped or have exited, with the settings that they had. Resolves with whether there were any. */
+/** Starts the replicas that are stopped or have exited, with the settings that they had. Stops the Jobs that this release has started and that still run. Resolves with whether it stopped any. */
 export async function startWorkload(objects: ProjectObjects, workload: LiveWorkload): Promise<boolean> {
   const pods = await listPods(objects, workload);
   if (workload.kind === 'Job') {

@@ -27,19 +27,19 @@ import { type Rollout, runRollout } from './rollout';
 import { withFailure } from './steps';
 import { pruneVolumeSnapshots, selectReplicatedClaims, takeVolumeSnapshots } from './volume-snapshots';
 
-/** A short `--wait-timeout` is meant for the new version, and must not cut off the way back. */
+/** A short `--wait-timeout` is meant for the new version, and must not cut off the automatic rollback. */
 const LEAST_RETURN_MS = 600_000;
 const MAX_FAILURE_LENGTH = 16_000;
 
 export interface ReleaseJob {
-  /** Unique. */
+  /** The UID of the Release, or a random UUID if the command runs the release itself. */
   readonly id: string;
   readonly spec: Pick<ReleaseSpec, 'command' | 'git' | 'replaces' | 'cancel'>;
   readonly author: string;
   /** An error if the content could not be read. The release then fails with it. */
   readonly content: Content | Error;
   readonly journal: Journal;
-  /** Throws if the way back must not use this record. */
+  /** Validates the release record that an automatic rollback is about to apply. Throws if it exceeds the controller's size limits. */
   readonly checkRecord?: (content: RecordContent) => void;
   /** Whether an error only holds the release up. `carryOut` then rejects with it, and a later call goes on. */
   readonly isTemporary: (error: unknown) => boolean;
@@ -190,7 +190,7 @@ class ReleaseRun {
     return record;
   }
 
-  /** Without files, those of the last release that worked still hold. */
+  /** The services' `depends_on`. A change of one variable has no Compose files, so it takes them from the last deployed release. */
   private async findDependencies(records: readonly ReleaseRecord[]): Promise<RecordContent['dependencies']> {
     if (this.content !== undefined && this.content.type !== 'variable') return this.content.dependencies;
     const last = records.findLast(({ status, id }) => status === 'deployed' && id !== this.job.id);
@@ -266,7 +266,7 @@ class ReleaseRun {
     return content.flags.rollback !== false && ![...failedServices, ...started].some((name) => kept.includes(name));
   }
 
-  /** No migration runs on the way back, because each has had its turn, and an old one may harm newer data. */
+  /** No migration runs in the automatic rollback, because each has had its turn, and an old one may harm newer data. */
   private async returnTo(target: ReleaseRecord, now: Snapshot): Promise<void> {
     const { session, journal, job } = this;
     const { returning: progress, rollout: failed, workers = [] } = journal.status;
@@ -288,7 +288,7 @@ class ReleaseRun {
     return owned.filter((one) => isRunningJob(one) && hasStamp(one, this.job.id));
   }
 
-  /** Resolves with whether there were any. */
+  /** Stops the Jobs that this release has started and that still run. Resolves with whether it stopped any. */
   private async stopOwnJobs(owned: readonly LiveObject[]): Promise<boolean> {
     const running = this.selectRunningJobs(owned);
     for (const job of running) {

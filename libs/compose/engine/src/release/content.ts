@@ -20,9 +20,9 @@ const MAX_DEPENDENCIES = 5000;
 export interface ReleaseFlags {
   /** Seconds. */
   readonly waitTimeout: number;
-  /** False: a failed release stays as it is. */
+  /** False with `--no-rollback`: a failed release is not rolled back automatically. */
   readonly rollback?: boolean;
-  /** False: no volume gets a snapshot before a Job. */
+  /** False with `--no-snapshot`: skips the VolumeSnapshots that a release takes before it runs a Job. */
   readonly snapshot?: boolean;
   /** Ends the releases that run or wait, instead of waiting for them. */
   readonly replace?: boolean;
@@ -48,7 +48,7 @@ export interface VariableContent {
 
 export type Content = FilesContent | RestoreContent | VariableContent;
 
-/** Undefined if it is too large for a Release. */
+/** Serializes and gzips the content for the Release's Secret. Returns undefined if it exceeds the controller's size limits. */
 export function packContent(content: Content): Buffer | undefined {
   // Viewers see the digest, and must not be able to test guessed passwords against it.
   const json = Buffer.from(JSON.stringify({ ...content, nonce: randomUUID() }));
@@ -72,7 +72,7 @@ export function unpackContent(packed: Buffer, digest: string): Content {
   return content;
 }
 
-/** Members can write contents and records by hand. @throws UserError */
+/** Bounds the controller's work, because any editor of a namespace can write a release's Secret or record by hand. @throws UserError */
 export function requireSmallEnough(content: Content | RecordContent): void {
   if (JSON.stringify(content).length > MAX_UNPACKED_BYTES || !isSmallEnough(content))
     throw new UserError(

@@ -32,7 +32,7 @@ const ADDRESS_WAIT = { timeoutMs: 5000, intervalMs: 200 };
 export interface RolloutStart {
   /** Marks the workloads that the rollout has started, so that it starts none twice. Absent if it cannot be continued. */
   readonly stamp?: string;
-  /** The decision from when the rollout began. Absent: it begins now. */
+  /** For a resumed rollout: the services that it chose to replace when it began. */
   readonly replaced?: readonly string[];
 }
 
@@ -65,7 +65,7 @@ export async function openFilesRollout(
   );
   const changed = content.services.filter((one) => convergence.replaces(one)).map(({ workload }) => workload);
   const removeFirst = content.removesFirst ? gone.filter(isWorkload) : selectBlocking(gone, changed);
-  // These go at once, so that failed updates do not collect them.
+  // Unused Secrets of variables are deleted first, so that repeated failed updates do not pile them up.
   const oldSecrets = gone.filter(
     (one) => saltOf(one) && !gone.some((user) => hasPods(user) && !removeFirst.includes(user) && uses(user, one)),
   );

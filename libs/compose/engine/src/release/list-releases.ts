@@ -20,14 +20,14 @@ export async function listReleases(objects: ProjectObjects): Promise<ListedRelea
   const isRecorded = ({ metadata }: LiveRelease): boolean => records.some(({ id }) => id === metadata?.uid);
   const lastRecorded = releases.findLastIndex(isRecorded);
   const since = releases.filter((one, index) => !isRecorded(one) && (index > lastRecorded || !isFinished(one)));
-  // A release that has stopped halfway without a record leaves a mixture of two.
+  // If a release stopped halfway without a record, some services run its version, so no release is current.
   const lastEnded = since.findLast((one) => isFinished(one) && one.status?.rollout !== undefined)?.status;
   const isMixed = lastEnded?.number !== undefined || ['Replaced', 'Interrupted'].includes(lastEnded?.phase ?? '');
   const current = isMixed ? undefined : findCurrent(records);
   const recorded = records.map((record): ListedRelease => {
     const { id, returnedDigest: _, ...facts } = record;
     const release = releases.find(({ metadata }) => metadata?.uid === id);
-    // Members can edit a record, but not the author of a Release.
+    // Prefer the author that the gateway wrote into the Release: any editor of the namespace can change the record's ConfigMap.
     const author = release?.spec.author?.username ?? facts.author;
     return { ...facts, author, name: release?.metadata?.name, isCurrent: record === current };
   });

@@ -80,7 +80,7 @@ export async function requireOwnWrites(
   }
 }
 
-/** A command that does not wait for its turn, such as one of an earlier version, has deployed too. A way back would undo its work. */
+/** A command that does not wait for its turn, such as one of an earlier version, has deployed too. An automatic rollback would undo its work. */
 export class OverwrittenError extends UserError {}
 
 /** An `up` of some services succeeds although an earlier one has left another service broken. */

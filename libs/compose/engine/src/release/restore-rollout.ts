@@ -1,4 +1,4 @@
-// The rollout of `rollback`, of the way back after a failure, and of a changed variable. It writes no claim.
+// The rollout of `rollback`, of the automatic rollback after a failure, and of a changed variable. It writes no claim.
 import { type Deployment, type Job } from '#api';
 import { type Manifest, objectId } from '#compose';
 import { objectNameOf, pinAnnotation, readPins, shortId, uploadedImages } from '#images/pins';
@@ -32,7 +32,7 @@ import { requireOwnWrites } from './record-release';
 import { type Rollout } from './rollout';
 
 export interface RestoreOptions extends RolloutStart {
-  /** False: Jobs stay as they are. A list: all Jobs but those of these services do. */
+  /** Which Jobs are restored: all, none, or only those of the listed services. */
   readonly jobs: boolean | readonly string[];
   /** Of the services that stay the same, only these are started and awaited. Default: all. */
   readonly only?: readonly (string | undefined)[];
@@ -47,9 +47,9 @@ export class RestoreRollout implements Rollout {
   readonly objects: readonly Manifest[];
   readonly services: readonly Startable[];
   private readonly manifests: readonly Manifest[];
-  /** What runs, in the form of `manifests`. */
+  /** The project's live objects without status and server-set fields, so that they can be compared with `manifests`. */
   private readonly present: readonly Manifest[];
-  /** Without port forwarders. */
+  /** The workloads of the services, without those that only forward ports. */
   private readonly workloads: readonly Manifest[];
   /** The workloads that get new pods. */
   private readonly renewed: readonly Manifest[];
@@ -228,7 +228,7 @@ export class RestoreRollout implements Rollout {
     return this.dependencies.get(workload) ?? [];
   }
 
-  /** The claims, external files and versions of uploaded images that a workload would wait for in vain. */
+  /** Lists the claims, external Secrets and ConfigMaps, and uploaded image versions that the workload needs and that no longer exist. */
   private async findMissing({ spec }: LiveWorkload): Promise<string[]> {
     const { objects } = this.session;
     const missing: string[] = [];

@@ -21,26 +21,26 @@ export interface Rollout {
   readonly existing: readonly LiveObject[];
   /** See `RolloutProgress.replaced`. */
   readonly replaced: readonly string[];
-  /** The workloads that are in the way. */
+  /** Former workloads that hold ports or volumes, and must be deleted before the new ones start. */
   readonly removeFirst: readonly LiveObject[];
-  /** What goes when the services are ready. */
+  /** Former objects that are deleted only after all new services are ready. */
   readonly removeLast: readonly LiveObject[];
-  /** The objects that are no services. */
+  /** The manifests other than the services' workloads, such as Services, Secrets and Ingresses. */
   readonly objects: readonly Manifest[];
   readonly services: readonly Startable[];
   readonly goal: Goal;
-  /** Deletes more before anything is written. */
+  /** Deletes renewed anonymous volumes and unused Secrets, before any object is written. */
   makeRoom?(): Promise<void>;
   write(manifest: Manifest): Promise<void>;
   fillVolumes?(observer: Observer): Promise<void>;
   /** Rejects if the rollout has failed although its services are ready. */
   verify(): Promise<void>;
-  /** The same, once the former services have freed their ports. */
+  /** Rejects if a LoadBalancer Service gets no address. Called after the former Services have freed their ports. */
   verifyPorts?(observer: Observer): Promise<void>;
 }
 
 export interface RolloutRun {
-  /** Absent: it begins now. */
+  /** The saved progress of a rollout that is resumed. Absent for a new rollout. */
   readonly progress?: RolloutProgress;
   readonly waitMs: number;
   readonly save?: (progress: RolloutProgress) => Promise<void>;

@@ -21,7 +21,7 @@ import { type Content, contentKey, digestContent, packContent } from './content'
 import { followRelease } from './follow-release';
 import { Journal } from './journal';
 
-/** By who carries the release out. */
+/** The advice after Ctrl-C, depending on whether the controller or this command carries the release out. */
 const afterInterruption = {
   controller: 'A release that has begun goes on. The same command follows it again, and nestor compose cancel ends it.',
   command: 'Updated services keep running, and no release has them until you run the command again.',

@@ -124,7 +124,7 @@ function submitUp(
   });
 }
 
-/** Whether a release would neither write nor wait for anything. */
+/** Whether all live objects match the files and are ready, so that `up` can finish without creating a Release. */
 function isAtRest({ objects }: Session, prepared: PreparedUp, records: readonly ReleaseRecord[]): boolean {
   const { content, convergence, existing, pods, releases = [] } = prepared;
   const observation = { pods, warnings: [], now: objects.clock.now(), patienceMs: 0 };
@@ -138,7 +138,7 @@ function isAtRest({ objects }: Session, prepared: PreparedUp, records: readonly 
     if (live === undefined || live.metadata?.deletionTimestamp !== undefined) return false;
     return (isClaim(live) || isCurrent(live, manifest)) && objects.isFromTheseFiles(live) && isReady(live);
   });
-  // The next release removes the variables and files that rollout histories no longer need.
+  // Old Secrets and ConfigMaps of existing services are no reason for a release. The next release deletes those that no ReplicaSet uses.
   const staying = [...content.services.map(({ workload }) => workload), ...content.objects.filter(isScheduled)].map(
     serviceOf,
   );

@@ -1,4 +1,4 @@
-// A Job may migrate data, and no way back undoes that. So a release first takes a VolumeSnapshot of each replicated volume.
+// A Job may migrate data, and no rollback undoes that. So a release first takes a VolumeSnapshot of each replicated volume.
 import { type PersistentVolumeClaim } from '#api';
 import { labelValue } from '#compose';
 import { type ReleaseStatus } from '#compose/releases';
@@ -49,7 +49,7 @@ export function takeVolumeSnapshots(
       return snapshot.status?.readyToUse === true && snapshot;
     });
     if (ready !== undefined) return { claim, snapshot: `${replicated.apiSnapshotPrefix}${ready.metadata?.uid}` };
-    // It would be taken later, and then not be what its name says.
+    // Delete the request: a snapshot that completed later would have data from after the time that its name claims.
     await ignoring(client.delete(volumeSnapshots, key), 'NotFound');
     throw new UserError(
       `cannot take a snapshot of the volume ${claim} before the Jobs: ${cause}; --no-snapshot deploys without it`,

@@ -26,7 +26,7 @@ export function hasStamp(workload: LiveObject | undefined, stamp: string | undef
   return stamp !== undefined && workload?.metadata?.annotations?.[stampAnnotation] === stamp;
 }
 
-/** A copy. */
+/** Returns a copy of the workload, annotated with the rollout that starts it. */
 export function withStamp<T extends LiveObject>(workload: T, stamp: string | undefined): T {
   const copy = structuredClone(workload);
   if (stamp === undefined) return copy;

@@ -17,7 +17,7 @@ const quotaAdvice =
 const roomAdvice = 'no service was changed. Make room with nestor compose stop SERVICE, or ask for a larger quota';
 
 export interface AdmissionFacts {
-  /** The objects that are written. */
+  /** The manifests that this deploy creates or updates. */
   readonly changed: readonly Manifest[];
   readonly existing: readonly LiveObject[];
   /** The workloads that are removed before anything starts. */

@@ -55,7 +55,7 @@ export interface ConvergenceRequest {
   /** The latest uploads when the command ran. Absent: those at the time of each write count. */
   readonly uploads?: Pins;
   readonly flags: UpRequest;
-  /** The objects that are no services. Only `apply` needs them. */
+  /** The manifests other than the services' workloads, such as Services, Secrets and Ingresses. Only `apply` needs them. */
   readonly others?: readonly Manifest[];
   /** See `hasStamp`. */
   readonly stamp?: string;
@@ -152,7 +152,7 @@ export class Convergence {
     for (const container of containersOf(scaled.spec?.template)) {
       const { image, ports } =
         containersOf(live.spec?.template).find(({ name }) => name === container.name) ?? container;
-      // Only a cluster with releases or a domain adds to these.
+      // Keep the digest and the port name that an earlier rollout added. Otherwise a change of replicas would replace the pods.
       if (service.images !== undefined || ports?.some(({ name }) => name !== undefined))
         Object.assign(container, { image, ports });
     }

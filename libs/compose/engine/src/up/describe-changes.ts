@@ -40,7 +40,7 @@ export interface ReleasePlan {
 export interface ChangeFacts {
   /** The workloads as they will be written, or as they are if they are removed. */
   readonly services: readonly (Pick<ServiceChange, 'action' | 'isUnavailable'> & { readonly workload: LiveWorkload })[];
-  /** The other objects that are written. */
+  /** The manifests other than the services' workloads, such as Services, Secrets and CronJobs. */
   readonly objects: readonly Manifest[];
   readonly existing: readonly LiveObject[];
   readonly gone: readonly LiveObject[];

@@ -22,7 +22,7 @@ export interface FilesContent {
   readonly files?: readonly string[];
   /** Each comes after those that it depends on. */
   readonly services: readonly PlannedService[];
-  /** The objects that are no services, and the CronJobs of scheduled services. */
+  /** The manifests other than the services' workloads, such as Services and Secrets. CronJobs are among them. */
   readonly objects: readonly Manifest[];
   /** The services of the CronJobs. */
   readonly scheduled?: readonly Pick<ServicePlan, 'name' | 'volumeCopy'>[];
@@ -40,7 +40,7 @@ export interface FilesContent {
   readonly renewedClaims: readonly string[];
   /** Whether the services that are gone end before any other starts. */
   readonly removesFirst: boolean;
-  /** The services whose `failure_action` rules out the way back. */
+  /** The services whose `failure_action` rules out the automatic rollback. */
   readonly keptOnFailure: readonly string[];
   readonly flags: UpRequest;
 }

@@ -37,7 +37,7 @@ export class Planner {
   /** Whether the services that are gone must end before others start. Otherwise a renamed service keeps serving until then. */
   removesFirst: boolean;
   private checked: Manifest[] = [];
-  /** Of the last conversion. Later ones take the salts of its Secrets. */
+  /** The objects of the previous conversion. The next one reuses their salts, so that new Secrets keep their names. */
   private converted: readonly Manifest[] = [];
   private pins: Pins = new Map();
 

@@ -105,7 +105,7 @@ export async function prepareUp(session: Session, given: Project, flags: UpReque
   const orphans = existing.filter((one) => isWorkload(one) && !isDeclared(one, project) && !gone.includes(one));
   if (orphans.length > 0 && request.oneOff === undefined)
     warn(undefined, `kept the services ${formatServices(orphans)} of other files; --remove-orphans removes them`);
-  // `run` takes a scheduled service like any other.
+  // A scheduled service stays in this list only as the target of `run`, which needs its pod template.
   const services = plan.services
     .filter((one) => !scheduled.includes(one) || one.name === request.oneOff)
     .map((service) => toPlannedService(service, imageFacts));

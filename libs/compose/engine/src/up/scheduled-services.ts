@@ -1,4 +1,4 @@
-// A scheduled service has nothing to start or to wait for. So a release writes its CronJob like the objects that are no services.
+// A scheduled service has nothing to start or to wait for. So a release writes its CronJob like the objects other than workloads.
 import { type Job } from '#api';
 import { type Manifest, type Plan, toCronJob } from '#compose';
 import { formatPins, pinAnnotation, type Pins, readPins, selectPins } from '#images/pins';

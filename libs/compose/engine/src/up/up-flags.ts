@@ -19,9 +19,9 @@ export interface UpOptions {
   readonly renewAnonVolumes?: boolean;
   readonly abortOnContainerExit?: boolean;
   readonly exitCodeFrom?: string;
-  /** False: a failed release stays as it is. */
+  /** False with `--no-rollback`: a failed release is not rolled back automatically. */
   readonly rollback?: boolean;
-  /** False: no volume gets a snapshot before a Job. */
+  /** False with `--no-snapshot`: skips the VolumeSnapshots that a release takes before it runs a Job. */
   readonly snapshot?: boolean;
   /** Ends the releases and Jobs that are under way, instead of waiting for them. */
   readonly replace?: boolean;
