@@ -2,6 +2,7 @@ import fs from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { X509Certificate } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type CertificateSigningRequest } from '#api';
 import { type ClosableObjectClient, loadKubeconfig } from '#client';
 import { ApiError, type KubernetesObject, unauthorized } from '#machinery';
@@ -129,12 +130,13 @@ async function inTime<T>(promise: Promise<T>): Promise<T> {
 
 const join = (more?: Partial<NodeIdentityOptions>) => inTime(ensureNodeIdentity(options(more)));
 
-/** Advances the clock until a condition holds. Certificates are created in real time. */
+/** Advances the clock until a condition holds. Certificates are created and synced to disk in real time, so the limit is in real time too. */
 async function until(condition: () => boolean): Promise<void> {
-  for (let turns = 0; !condition(); turns++) {
-    if (turns > 5000) throw new Error('the condition was never met');
+  const deadline = Date.now() + 30_000;
+  while (!condition()) {
+    if (Date.now() > deadline) throw new Error('the condition was never met');
     await cluster.clock.advance(1000);
-    await settle();
+    await sleep(1);
   }
 }
 
