@@ -1,5 +1,6 @@
 /** @needs root chromium postgres */
 import { type Page } from 'playwright-core';
+import { eventually } from '../../tools/eventually';
 import { container } from '../../tools/pod-lab';
 import { violations } from './accessibility';
 import { DashboardLab } from './dashboard';
@@ -100,6 +101,8 @@ describe('logs, terminal, usage and YAML in the dashboard', () => {
 
   it('shows the usage of a node', async () => {
     const node = await lab.cluster.kubectl('get', 'nodes', '-o', 'jsonpath={.items[0].metadata.name}');
+    // A new cluster has its first metrics after up to 30 s, and the page asks only every 15 s.
+    await eventually(() => lab.cluster.kubectl('top', 'node', node), 60_000);
     await visit(`nodes/-/${node}/usage`);
     await page
       .getByRole('figure')

@@ -108,7 +108,7 @@ export class UsageSeries {
     const [usage, traffic] = await Promise.allSettled([this.readUsage(signal), this.readTraffic(signal)]);
     if (signal.aborted) return;
     const time = Math.round(this.client.environment.clock.now() / 1000);
-    if (usage.status === 'fulfilled') {
+    if (usage.status === 'fulfilled' && usage.value !== undefined) {
       const live = { ...usage.value, ...(traffic.status === 'fulfilled' ? traffic.value : {}) };
       this.samples.set(time, { ...this.samples.get(time), ...live });
     }
@@ -119,12 +119,14 @@ export class UsageSeries {
     this.cancel = this.client.environment.clock.after(pollMs, () => void this.poll(signal));
   }
 
-  private async readUsage(signal: AbortSignal): Promise<Sample> {
+  /** Undefined until the cluster has measured the subject, which takes two reports of its node. */
+  private async readUsage(signal: AbortSignal): Promise<Sample | undefined> {
     const { kind, namespace, names } = this.subject;
     const group = '/apis/metrics.k8s.io/v1beta1';
     const path = kind === 'Node' ? `${group}/nodes` : `${group}/namespaces/${encodeURIComponent(namespace ?? '')}/pods`;
     const { items } = await this.client.request<{ items: Metrics[] }>('GET', path, { signal });
     const wanted = items.filter(({ metadata }) => names.includes(metadata.name));
+    if (wanted.length === 0) return undefined;
     const usages = wanted.flatMap(({ usage, containers = [] }) => usage ?? containers.map((one) => one.usage));
     const sum = (resource: 'cpu' | 'memory') =>
       usages.reduce((total, usage) => total + (parseQuantity(usage[resource]) ?? 0), 0);

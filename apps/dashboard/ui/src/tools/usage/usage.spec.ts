@@ -32,6 +32,15 @@ describe('UsageSeries', () => {
     expect(received).toEqual([100, 100, 200]);
   });
 
+  it('shows no usage of zero for a node that has not been measured yet', async () => {
+    const browser = new FakeBrowser(() => ({ items: [], node: {} }));
+    const series = new UsageSeries(browser.client, { kind: 'Node', names: ['n'], nodes: ['n'] }, 3600);
+    series.start();
+    await browser.clock.advance(1);
+    series.stop();
+    expect(series.getSnapshot()).toMatchObject({ memory: [], error: undefined });
+  });
+
   it('says why there are no values', async () => {
     const browser = new FakeBrowser(() => ({ kind: 'Status', code: 403, message: 'forbidden' }));
     const subject = { kind: 'Node', names: ['n'], nodes: ['n'] } as const;
