@@ -16,8 +16,11 @@ import {
 } from '../state/records';
 import { listReleaseObjects, type LiveRelease } from '../state/release-objects';
 import { hasStamp } from '../state/revisions';
+import { type LiveWorkload, serviceStateOf } from '../state/service-state';
 import { type ApiSession } from '../state/session';
+import { formatImages } from '../up/describe-changes';
 import { type Content } from './content';
+import { selectChangedDataOwners } from './data-owners';
 import { openVariableRollout } from './edit-variable';
 import { openFilesRollout } from './files-rollout';
 import { type Journal, type StatusChange } from './journal';
@@ -77,7 +80,7 @@ class ReleaseRun {
     }
     const outcome = await this.recover().catch((error: unknown) => {
       if (job.isTemporary(error)) throw error;
-      return `The services stay as they are, because the way back is closed: ${describeError(error)}`;
+      return `The services stay as they are, because the release cannot be rolled back: ${describeError(error)}`;
     });
     const message = [outcome, ...this.describeSnapshots()].join('\n');
     await this.end({ phase: job.spec.cancel === undefined ? 'Failed' : 'Cancelled', message });
@@ -234,8 +237,9 @@ class ReleaseRun {
     const rollback = `nestor compose rollback ${target.number} --no-jobs`;
     if (!this.returnsByItself())
       return `${afterServiceFailure}\nReturn to the last release that worked with: ${rollback}`;
+    let kept: readonly LiveWorkload[];
     try {
-      await this.returnTo(target, now);
+      kept = await this.returnTo(target, now);
     } catch (error) {
       if (job.isTemporary(error)) throw error;
       const { returning } = journal.status;
@@ -246,9 +250,33 @@ class ReleaseRun {
       return `The return to release ${target.number} has failed too:\n${cause}\n\n${afterServiceFailure}\nWhen the cause is gone, run: ${rollback}`;
     }
     const after = await takeSnapshot(objects);
-    if (own !== undefined) await markReturn(objects, own, target, after.digest);
-    await journal.save({ returnedTo: target.number });
-    return `Release ${target.number} serves now.${this.describeRunningJobs(after.owned)}`;
+    const serving = kept.length === 0 ? target : await this.recordPartialReturn(target, after);
+    if (own !== undefined) await markReturn(objects, own, serving, after.digest);
+    await journal.save({ returnedTo: serving.number });
+    const outcome = `Release ${serving.number} serves now.${this.describeRunningJobs(after.owned)}`;
+    if (kept.length === 0) return outcome;
+    const versions = kept.map((one) => `${serviceOf(one)} keeps ${formatImages(one)}`).join(', and ');
+    return [
+      outcome,
+      `It is release ${target.number}, except that ${versions}: an earlier version may not be able to read the data of a later one.`,
+      `If you know that it can, run: ${rollback}`,
+    ].join('\n');
+  }
+
+  /** What runs is no earlier release, so it gets a record of its own. Later failures then return to this one. */
+  private async recordPartialReturn(target: ReleaseRecord, snapshot: Snapshot): Promise<ReleaseRecord> {
+    const { objects } = this.session;
+    const [records, { dependencies }] = await Promise.all([listRecords(objects), readRecord(objects, target)]);
+    const { commit, subject = '', isDirty = false } = target;
+    const record = await addRecord(objects, records, snapshot, {
+      id: `${this.job.id}-return`,
+      status: 'deployed',
+      author: this.job.author,
+      command: `return to ${target.number}`,
+      ...(commit !== undefined && { commit, subject, isDirty }),
+      dependencies,
+    });
+    return record ?? target;
   }
 
   private returnsByItself(): boolean {
@@ -266,22 +294,40 @@ class ReleaseRun {
     return content.flags.rollback !== false && ![...failedServices, ...started].some((name) => kept.includes(name));
   }
 
-  /** No migration runs in the automatic rollback, because each has had its turn, and an old one may harm newer data. */
-  private async returnTo(target: ReleaseRecord, now: Snapshot): Promise<void> {
+  /**
+   * No migration runs in the automatic rollback, because each has had its turn, and an old one may harm newer data.
+   * @returns the services that keep their new version
+   */
+  private async returnTo(target: ReleaseRecord, now: Snapshot): Promise<LiveWorkload[]> {
     const { session, journal, job } = this;
     const { returning: progress, rollout: failed, workers = [] } = journal.status;
     const record = await readRecord(session.objects, target);
     job.checkRecord?.(record);
     const own = failed?.steps.flatMap(({ service }) => (service === undefined ? [] : labelValue(service))) ?? [];
+    const all = [...record.manifests, ...now.manifests].flatMap((one) => serviceOf(one) ?? []);
     // The release that this one has replaced may have changed any service.
-    const only = job.spec.replaces === true ? undefined : own;
-    const manifests = only === undefined ? record.manifests : withUntouchedServices(record.manifests, now, only);
+    const touched = job.spec.replaces === true ? all : own;
+    const kept = this.selectUpgradedDataOwners(now, record).filter((one) => touched.includes(serviceOf(one) ?? ''));
+    const only = touched.filter((name) => !kept.some((one) => serviceOf(one) === name));
+    const manifests = withUntouchedServices(record.manifests, now, only);
     const options = { jobs: workers, only, stamp: `${job.id}-return`, replaced: progress?.replaced };
     const rollout = new RestoreRollout(session, { ...record, manifests }, now, options);
     await rollout.checkContent(`release ${target.number}`);
     if (progress === undefined) session.reporter.say(`Returning to release ${target.number}`);
     const waitMs = Math.max(LEAST_RETURN_MS, (this.content?.flags.waitTimeout ?? 0) * 1000);
     await runRollout(session, rollout, { progress, waitMs, save: (returning) => journal.save({ returning }) });
+    return kept;
+  }
+
+  /** The databases whose new version runs on their data. One that has failed returns, because it has usually refused the old files. */
+  private selectUpgradedDataOwners(now: Snapshot, { manifests }: RecordContent): LiveWorkload[] {
+    if (this.content?.type === 'restore') return [];
+    const { failedServices = [] } = this.journal.status;
+    const observation = { pods: now.pods, warnings: [], now: this.session.objects.clock.now(), patienceMs: 0 };
+    return selectChangedDataOwners(now, manifests).filter((one) => {
+      const { hasStarted, failure } = serviceStateOf(one, observation);
+      return hasStarted && failure === undefined && !failedServices.includes(serviceOf(one) ?? '');
+    });
   }
 
   private selectRunningJobs(owned: readonly LiveObject[]): LiveObject[] {

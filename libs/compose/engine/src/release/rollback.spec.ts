@@ -110,6 +110,41 @@ it('returns to what ran before, if that was deployed without a release, and leav
   expect(await history()).toEqual(['1 deployed up', '2 deployed ', '3 failed up web', '4 failed up web']);
 });
 
+describe('a service that has run another image on its volume', () => {
+  const withData = (image: string, others: object, volume = 'data') => ({
+    services: { db: server(image, { volumes: [`${volume}:/data`] }), ...others },
+    volumes: { [volume]: {} },
+  });
+  const afterDb = (image: string) => ({ web: server(image, { depends_on: ['db'] }) });
+  beforeEach(() => shop.up(withData('db:1', afterDb('web:1'))));
+
+  it('keeps that image when another service fails, also in later returns and in a rollback without a number', async () => {
+    const failing = withData('db:2', afterDb('missing'));
+    await expect(shop.up(failing)).rejects.toThrow(
+      /Release 3 serves now\.\nIt is release 1, except that db keeps db:2:.*\n.*nestor compose rollback 1 --no-jobs/,
+    );
+    expect(await shop.replacedBy(back)).toEqual([]);
+    await expect(shop.up(failing)).rejects.toThrow(/Release 3 serves now\.$/);
+    expect([container('db').image, container('web').image]).toEqual(['db:2', 'web:1']);
+    expect(await history()).toEqual(['1 deployed up', '2 failed up', '3 deployed return to 1', '4 failed up']);
+    await back({ release: 1, jobs: false });
+    expect(shop.lines.join('\n')).toContain('may not be able to read the data that db has written');
+    expect(container('db').image).toBe('db:1');
+  });
+
+  it.each([
+    ['it has failed itself', withData('missing', afterDb('web:1'))],
+    ['it has got another volume', withData('db:2', afterDb('missing'), 'new')],
+    [
+      'a service without a volume runs that image too',
+      withData('db:2', { ...afterDb('missing'), job: server('db:2') }),
+    ],
+  ])('returns if %s', async (_, failing) => {
+    await expect(shop.up(failing)).rejects.toThrow('Release 1 serves now');
+    expect(container('db').image).toBe('db:1');
+  });
+});
+
 it('does not take back the update of a database whose failure_action is pause, when another service fails', async () => {
   const db = (image: string) => server(image, { deploy: { update_config: { failure_action: 'pause' } } });
   await shop.up(version(1, { db: db('db:1') }));

@@ -11,6 +11,7 @@ import { type LiveWorkload } from '../state/service-state';
 import { planDialog, type Session } from '../state/session';
 import { formatChanges } from '../up/describe-changes';
 import { type ReleaseFlags } from './content';
+import { selectChangedDataOwners } from './data-owners';
 import { formatServiceImages } from './record-release';
 import { RestoreRollout } from './restore-rollout';
 import { ReleaseFailure, submitRelease } from './submit-release';
@@ -27,12 +28,16 @@ export function rollback(session: Session, options: RollbackOptions): Promise<vo
   const { objects, reporter } = session;
   return runPlan(planDialog(session), options, {
     collect: () => collectRollback(session, options),
-    plan: ({ record, changes, liveDigest }) => ({
+    plan: ({ record, changes, dataOwners, liveDigest }) => ({
       kind: 'compose-rollback',
       lines: [
         `Rollback of ${objects.project} to release ${record.number} of ${record.time}:`,
         ...formatChanges(changes).map((line) => `  ${line}`),
         'Volumes keep their data, so migrations of a database are not undone.',
+        ...dataOwners.map(
+          (one) =>
+            `The image of that release may not be able to read the data that ${serviceOf(one)} has written since.`,
+        ),
       ].map((line) => reporter.escape(line)),
       reliesOn: { from: liveDigest, to: record.digest },
     }),
@@ -61,7 +66,8 @@ async function collectRollback(session: Session, options: RollbackOptions) {
   await rollout.checkContent(`release ${record.number}`);
   await rollout.checkAdmission();
   if (record.status === 'failed') reporter.warn(undefined, `release ${record.number} failed when it was made`);
-  return { record, content, releases, changes: rollout.describe(), liveDigest: now.digest };
+  const dataOwners = selectChangedDataOwners(now, content.manifests);
+  return { record, content, releases, dataOwners, changes: rollout.describe(), liveDigest: now.digest };
 }
 
 /** After a failed `up`, this is the release that it has returned to, so a script that rolls back after a failure goes back no further. */
@@ -78,7 +84,9 @@ function chooseTarget(
   if (last?.status === 'failed' && targetOf(last.command)) return targetOf(last.command);
   const hasFailedUnrecorded =
     latest?.status?.failure !== undefined && (last?.time ?? '') <= (latest.status.finishedAt ?? '');
-  const earlier = last?.digest === liveDigest && !hasFailedUnrecorded ? records.slice(0, -1) : records;
+  const isPartialReturn = last !== undefined && records.at(-2)?.returnedTo === last.number;
+  const goesFurtherBack = last?.digest === liveDigest && !hasFailedUnrecorded && !isPartialReturn;
+  const earlier = goesFurtherBack ? records.slice(0, -1) : records;
   return earlier.findLast(({ status }) => status === 'deployed')?.number;
 }
 
