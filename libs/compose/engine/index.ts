@@ -12,6 +12,7 @@ export { selectWatched, watch } from './src/files/watch';
 export { cancel, type CancelOptions } from './src/release/cancel';
 export { confirmUp } from './src/release/confirm-up';
 export { continueRelease } from './src/release/continue-release';
+export { nameInRepository } from './src/release/git-state';
 export { listReleases, tabulateReleases } from './src/release/list-releases';
 export { rollback, type RollbackOptions } from './src/release/rollback';
 export { setVariable } from './src/release/set-variable';

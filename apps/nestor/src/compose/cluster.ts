@@ -14,6 +14,7 @@ import {
   type Cluster,
   type FoundProject,
   type LocalCluster,
+  nameInRepository,
   ProjectObjects,
   type Reporter,
   type Session,
@@ -59,8 +60,10 @@ export function withSession<T>(
   { name, files }: FoundProject,
   use: (session: Session) => Promise<T>,
 ): Promise<T> {
-  return withCluster(options, (cluster) => {
-    const objects = new ProjectObjects(cluster.client, systemClock, name, namespaceOf(name, options), files);
+  return withCluster(options, async (cluster) => {
+    const isShared = cluster.local?.isServer !== false;
+    const names = files && isShared ? await Promise.all(files.map(nameInRepository)) : files;
+    const objects = new ProjectObjects(cluster.client, systemClock, name, namespaceOf(name, options), names, files);
     const onRelease = (advice: string): void => adviseOnInterruption(advice, options);
     return use({
       cluster,

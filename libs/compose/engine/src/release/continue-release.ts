@@ -52,10 +52,10 @@ export async function continueRelease(release: Stored<Release>, access: Controll
     return asError(error);
   });
   if (!(content instanceof Error)) waitMs = content.flags.waitTimeout * 1000;
-  const files = !(content instanceof Error) && content.type === 'files' ? content.files : undefined;
+  const { files, paths } = !(content instanceof Error) && content.type === 'files' ? content : {};
   const session: ApiSession = {
     cluster: { client },
-    objects: new ProjectObjects(client, clock, spec.project, metadata.namespace ?? '', files),
+    objects: new ProjectObjects(client, clock, spec.project, metadata.namespace ?? '', files, paths),
     reporter: {
       say: (text) => journal.log(text),
       warn: (_, text) => journal.log(text, true),

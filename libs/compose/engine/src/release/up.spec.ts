@@ -72,6 +72,14 @@ it('removes the services of another file only with --remove-orphans', async () =
   expect(await shop.list('Deployment')).toEqual(['deployment/mail']);
 });
 
+it('repairs the selector of a Service that somebody has edited', async () => {
+  const selector = () => shop.api.get(resources.services, 'shop/web')!.spec!.selector;
+  const wanted = selector();
+  shop.api.edit(resources.services, 'shop/web', (service) => Object.assign(service.spec!, { selector: { app: 'x' } }));
+  await shop.up(file({ web, db }));
+  expect(selector()).toEqual(wanted);
+});
+
 it('deletes only the anonymous volume with --renew-anon-volumes', async () => {
   shop.api.takeWrites();
   await shop.up(file({ web, db }), { renewAnonVolumes: true });

@@ -1,4 +1,4 @@
-import { type CronJob, type Job, type PersistentVolumeClaim, type Resource, resources } from '#api';
+import { type CronJob, type Job, type PersistentVolumeClaim, type Resource, resources, type Service } from '#api';
 import { type ObjectClient } from '#client';
 import { digestOf, labelValue, type Manifest, objectId, projectLabel, serviceLabel, volumeAnnotation } from '#compose';
 import { workloadAnnotations } from '#compose/releases';
@@ -7,6 +7,7 @@ import {
   type DeepReadonly,
   formatDuration,
   ignoring,
+  jsonEquals,
   keyOf,
   type KubernetesObject,
   pollUntil,
@@ -18,7 +19,7 @@ export type Change = 'created' | 'updated' | 'unchanged';
 
 /** On each object: the digest of what `up` wrote. Objects without it are not Nestor's to change or delete. */
 export const digestAnnotation = workloadAnnotations.digest;
-/** On each object: digests of the paths of the Compose files that `up` was given, with commas between them. */
+/** On each object: digests of the names of the Compose files that `up` was given, with commas between them. */
 export const originAnnotation = 'compose.nestor.dev/declared-in';
 const STATE_LIMIT_MS = 10 * 60_000;
 export const POLL_MS = 200;
@@ -84,22 +85,27 @@ export function resourceOf({ kind }: { readonly kind: string }): Resource<Kubern
 
 export class ProjectObjects {
   private readonly origin: readonly string[];
+  private readonly acceptedOrigins: readonly string[];
 
   constructor(
     readonly client: ObjectClient,
     readonly clock: Clock,
     readonly project: string,
     readonly namespace: string,
-    /** Undefined if the command is meant for the whole project. */
+    /** The paths of the Compose files, or their names from `nameInRepository`. Undefined if the command is meant for the whole project. */
     readonly files?: readonly string[],
+    /** The paths, if `files` has other names. Earlier versions marked objects with the paths. */
+    readonly paths: readonly string[] = [],
   ) {
-    this.origin = (files ?? []).map((file) => (file === '-' ? file : digestOf(file)));
+    const digestFile = (file: string): string => (file === '-' ? file : digestOf(file));
+    this.origin = (files ?? []).map(digestFile);
+    this.acceptedOrigins = [...this.origin, ...paths.map(digestFile)];
   }
 
   /** Whether an `up` with only files of this command has declared the object. Standard input may be another file each time. */
   isFromTheseFiles({ metadata }: LiveObject): boolean {
     const origin = metadata?.annotations?.[originAnnotation]?.split(',');
-    return origin?.every((file) => file !== '-' && this.origin.includes(file)) === true;
+    return origin?.every((file) => file !== '-' && this.acceptedOrigins.includes(file)) === true;
   }
 
   /** The objects of a kind that have the project's label. */
@@ -231,7 +237,9 @@ export function isCurrent(live: LiveObject, manifest: Manifest): boolean {
   const replicasOf = (object: object): unknown => (object as { spec?: { replicas?: number } }).spec?.replicas;
   const isSame = writtenDigest(live) === digestOf(manifest);
   const isSuspended = isScheduled(live) && (live as DeepReadonly<CronJob>).spec?.suspend === true;
-  return isSame && !isSuspended && replicasOf(live) === replicasOf(manifest);
+  const [liveSelector, selector] = [live, manifest].map((one) => (one as Service).spec?.selector);
+  const hasEditedSelector = live.kind === 'Service' && !jsonEquals(liveSelector, selector);
+  return isSame && !isSuspended && !hasEditedSelector && replicasOf(live) === replicasOf(manifest);
 }
 
 /** `my_data` and `my-data` have the same claim name, and must not get each other's data. */

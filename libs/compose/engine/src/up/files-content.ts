@@ -18,8 +18,9 @@ export interface PlannedService extends Pick<
  */
 export interface FilesContent {
   readonly type: 'files';
-  /** The paths of the Compose files. */
+  /** As in `ProjectObjects`. */
   readonly files?: readonly string[];
+  readonly paths?: readonly string[];
   /** Each comes after those that it depends on. */
   readonly services: readonly PlannedService[];
   /** The manifests other than the services' workloads, such as Services and Secrets. CronJobs are among them. */

@@ -135,6 +135,7 @@ export async function prepareUp(session: Session, given: Project, flags: UpReque
   const content: FilesContent = {
     type: 'files',
     files: objects.files,
+    paths: objects.paths,
     services,
     objects: [...plan.objects, ...(request.oneOff === undefined ? cronJobs : [])],
     scheduled: scheduled.map(({ name, volumeCopy }) => ({ name, volumeCopy })),
