@@ -1,7 +1,7 @@
 /** The Release object (ADR 68), without the engine that carries it out. */
+export { findCurrent, isFinished, mergeHistory } from './src/history';
 export {
   type GitState,
-  isFinished,
   type Release,
   releaseControllerName,
   type ReleasePhase,

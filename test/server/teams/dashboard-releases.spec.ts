@@ -22,6 +22,8 @@ const web = {
   },
 };
 
+const report = { image: web.image, command: ['/bin/busybox', 'true'], 'x-nestor': { schedule: '0 3 29 2 *' } };
+
 describe('the dashboard with a release controller', () => {
   let servers: ServersLab;
   let browser: Browser;
@@ -30,7 +32,7 @@ describe('the dashboard with a release controller', () => {
   beforeAll(async () => {
     servers = await ServersLab.create(1);
     await servers.init('host1', '--runtime native --logs');
-    writeFileSync(`${servers.directory}/compose.yaml`, JSON.stringify({ name: 'shop', services: { web } }));
+    writeFileSync(`${servers.directory}/compose.yaml`, JSON.stringify({ name: 'shop', services: { web, report } }));
     // With another data directory, the cluster counts as remote, so `up` makes a release.
     await servers.sh(
       'host1',
@@ -55,6 +57,7 @@ describe('the dashboard with a release controller', () => {
       .getByRole('row', { name: /^shop.* Running #1 up ann Deployed/ })
       .getByRole('link')
       .click();
+    await page.getByRole('row', { name: 'report Scheduled 0 3 29 2 *' }).waitFor();
     await bob.press('Change a variable');
     await dialog.getByLabel('Name').fill('MODE');
     await dialog.getByLabel('New value').fill('never-ready');

@@ -119,10 +119,6 @@ export const releases = declareCustomResource<Release>('compose.nestor.dev/v1alp
   hasStatus: true,
 });
 
-export function isFinished({ status }: Pick<DeepReadonly<Release>, 'status'>): boolean {
-  return !['Waiting', 'Running', 'Returning'].includes(status?.phase ?? 'Waiting');
-}
-
 /** The name that `nestor user add` was given, or else the whole name. */
 export function shortAuthorName(username: string): string {
   return username.replace(/^system:serviceaccount:nestor-users:/, '');

@@ -24,6 +24,7 @@ const messages = defineMessages({
     jobs: 'Jobs',
     job: 'Job',
     started: 'Started',
+    schedule: 'Schedule (UTC)',
   },
   zh: {
     variables: '变量',
@@ -40,6 +41,7 @@ const messages = defineMessages({
     jobs: 'Job',
     job: 'Job',
     started: '开始时间',
+    schedule: '计划（UTC）',
   },
 });
 
@@ -99,10 +101,10 @@ export function VolumesSection({ claims: { items, error } }: { claims: FeedSnaps
   );
 }
 
-/** The services that run once, such as migrations. */
+/** The services that run once, such as migrations, and the scheduled ones with their last run. */
 export function JobsSection({ services }: { services: readonly ComposeService[] }) {
   const t = useMessages(messages);
-  const jobs = services.flatMap(({ job, workload }) => (job ? { ...job, workload } : []));
+  const jobs = services.flatMap(({ job, workload, schedule }) => (job ? { ...job, workload, schedule } : []));
   if (jobs.length === 0) return null;
   return (
     <Section title={t.jobs}>
@@ -120,6 +122,7 @@ export function JobsSection({ services }: { services: readonly ComposeService[] 
               </>
             ),
           ],
+          [t.schedule, ({ schedule }) => schedule],
           [t.started, ({ startedAt }) => <Age since={startedAt} />],
         ]}
       />

@@ -39,3 +39,27 @@ it.each([
   const projects = groupProjects([{ resource: 'deployments.apps', object: { metadata, spec: { template } } }], [], []);
   expect(projects.get('shop')?.[0]?.variables).toEqual(new Map(Object.entries(expected)));
 });
+
+it.each([
+  [[], false, 'Scheduled'],
+  [['Failed', 'Complete'], false, 'Scheduled'],
+  [['Complete', 'Failed'], false, 'Failed'],
+  [['Failed', 'none yet'], false, 'Running'],
+  [['Complete'], true, 'Stopped'],
+])(
+  'shows a scheduled service once, after runs with the conditions %j and suspend=%s, as %s',
+  (runs, suspend, state) => {
+    const metadata = { namespace: 'shop', name: 'report', labels: { [projectLabel]: 'shop' } };
+    const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'CronJob', name: 'report', uid: 'cron' }];
+    const jobs = runs.map((type, index) => ({
+      resource: 'jobs.batch',
+      object: {
+        metadata: { ...metadata, ownerReferences, creationTimestamp: new Date(index * 60_000).toISOString() },
+        status: { conditions: [{ type, status: 'True' }] },
+      },
+    }));
+    const cronJob = { metadata: { ...metadata, uid: 'cron' }, spec: { schedule: '0 3 * * *', suspend } };
+    const projects = groupProjects([...jobs.toReversed(), { resource: 'cronjobs.batch', object: cronJob }], [], []);
+    expect(projects.get('shop')).toMatchObject([{ state, schedule: '0 3 * * *', job: { state } }]);
+  },
+);

@@ -6,14 +6,26 @@ const serviceLabel = 'compose.nestor.dev/service';
 const roleLabel = 'compose.nestor.dev/role';
 const membersAnnotation = 'compose.nestor.dev/members';
 
-export const workloadResources = ['deployments.apps', 'daemonsets.apps', 'jobs.batch'];
+export const workloadResources = ['deployments.apps', 'daemonsets.apps', 'jobs.batch', 'cronjobs.batch'];
 
 export interface Workload {
   resource: string;
-  object: { metadata?: api.Pod['metadata']; spec?: { template?: api.PodTemplateSpec }; status?: api.JobStatus };
+  object: {
+    metadata?: api.Pod['metadata'];
+    spec?: { template?: api.PodTemplateSpec; schedule?: string; suspend?: boolean };
+    status?: api.JobStatus;
+  };
 }
 
-export type ServiceState = 'Running' | 'NotReady' | 'Unknown' | 'Pending' | 'Completed' | 'Failed' | 'Stopped';
+export type ServiceState =
+  | 'Running'
+  | 'NotReady'
+  | 'Unknown'
+  | 'Pending'
+  | 'Completed'
+  | 'Failed'
+  | 'Stopped'
+  | 'Scheduled';
 
 export interface ComposeService {
   name: string;
@@ -26,7 +38,9 @@ export interface ComposeService {
   dependencies: string[];
   /** The names of the variables by service, also for the services that share this one's pod. */
   variables: Map<string, string[]>;
-  /** Only for a service that runs once. */
+  /** Only for a scheduled service, in the syntax of cron. */
+  schedule: string | undefined;
+  /** Only for a service that runs once, and for the last run of a scheduled one. */
   job: { state: ServiceState; startedAt: string | undefined; failure: string | undefined } | undefined;
 }
 
@@ -41,14 +55,16 @@ export function groupProjects(
   const projects = new Map<string, ComposeService[]>();
   for (const { resource, object } of workloads) {
     const { namespace, name = '', labels = {}, annotations = {} } = object.metadata ?? {};
-    if (labelOf(object.spec?.template ?? {}, roleLabel) !== undefined) continue;
+    if (labelOf(object.spec?.template ?? {}, roleLabel) !== undefined || isScheduledRun(object)) continue;
     const isOwn = ({ metadata }: Pick<api.Pod, 'metadata'>): boolean =>
       metadata?.namespace === namespace &&
       [projectLabel, serviceLabel].every((label) => metadata?.labels?.[label] === labels[label]);
     const own = pods.filter(isOwn);
     const replicas = own.filter((pod) => labelOf(pod, roleLabel) === undefined);
-    const state = computeState(replicas);
-    const service = {
+    const schedule = object.spec?.schedule;
+    const lastRun = schedule === undefined ? undefined : describeLastRun(object, workloads);
+    const state = lastRun?.state ?? computeState(replicas);
+    const service: ComposeService = {
       name: labels[serviceLabel] ?? name,
       project: { namespace: namespace ?? '', name: labels[projectLabel] ?? '' },
       workload: { resource, namespace, name },
@@ -56,8 +72,10 @@ export function groupProjects(
       runningPod: replicas.find((pod) => isRunning(pod) && !hasStaleStatus(pod))?.metadata?.name,
       ports: replicas.some(isRunning) ? publishedPorts(own.filter(isRunning), services.filter(isOwn)) : [],
       dependencies: annotations['compose.nestor.dev/depends-on']?.split(',') ?? [],
-      variables: listVariables(labels[serviceLabel] ?? name, object.spec?.template),
-      job: resource === 'jobs.batch' ? describeJob(object.status, state) : undefined,
+      // Only its files can change the variables of a scheduled service.
+      variables: lastRun ? new Map() : listVariables(labels[serviceLabel] ?? name, object.spec?.template),
+      schedule,
+      job: resource === 'jobs.batch' ? describeJob(object.status, state) : lastRun,
     };
     const title = projectTitle(service.project);
     projects.set(
@@ -83,6 +101,23 @@ function describeJob(status: api.JobStatus | undefined, podState: ServiceState):
   if (findCondition('Complete')) return { state: 'Completed', startedAt, failure: undefined };
   const failed = findCondition('Failed');
   return { state: failed ? 'Failed' : podState, startedAt, failure: failed?.message };
+}
+
+function isScheduledRun({ metadata }: Workload['object']): boolean {
+  return metadata?.ownerReferences?.some(({ kind }) => kind === 'CronJob') === true;
+}
+
+/** Between its runs, a scheduled service is `Scheduled`, unless the last one has failed. */
+function describeLastRun(cronJob: Workload['object'], workloads: readonly Workload[]): ComposeService['job'] {
+  const createdAt = ({ object }: Workload): number => Date.parse(object.metadata?.creationTimestamp ?? '');
+  const last = workloads
+    .filter(({ object }) => object.metadata?.ownerReferences?.some(({ uid }) => uid === cronJob.metadata?.uid))
+    .sort((a, b) => createdAt(a) - createdAt(b))
+    .at(-1);
+  const run = last && describeJob(last.object.status, 'Running');
+  if (run?.state === 'Running') return run;
+  if (cronJob.spec?.suspend === true) return { state: 'Stopped', startedAt: run?.startedAt, failure: undefined };
+  return run?.state === 'Failed' ? run : { state: 'Scheduled', startedAt: run?.startedAt, failure: undefined };
 }
 
 function listVariables(service: string, template: api.PodTemplateSpec = {}): Map<string, string[]> {

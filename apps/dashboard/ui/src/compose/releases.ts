@@ -1,6 +1,6 @@
-// The rules of `listReleases` in #compose/engine, on objects that the page watches. The engine itself does not run in a browser.
 import type { ConfigMap } from '#api';
 import type { GitState, Release, ReleasePhase } from '#compose/releases';
+import { isFinished, mergeHistory } from '#compose/releases/history';
 
 export const releaseLabel = 'compose.nestor.dev/release-of';
 /** Only a cluster of servers has this resource, and only after its first release. */
@@ -26,8 +26,7 @@ export interface ReleaseRow {
 
 export const readPhase = ({ status }: Release): ReleasePhase => status?.phase ?? 'Waiting';
 
-export const isUnderWay = (release: Release): boolean =>
-  ['Waiting', 'Running', 'Returning'].includes(readPhase(release));
+export const isUnderWay = (release: Release): boolean => !isFinished(release);
 
 /** The project's name in the form of a label value, which is how the project's other objects carry it. */
 export const readProjectName = ({ metadata, spec }: Release): string =>
@@ -45,40 +44,36 @@ export function sortReleases(releases: readonly Release[]): Release[] {
  * @param releases oldest first
  */
 export function mergeReleases(configMaps: readonly ConfigMap[], releases: readonly Release[]): ReleaseRow[] {
-  const records = configMaps.map(({ data = {} }) => data).sort((a, b) => Number(a['number']) - Number(b['number']));
-  const isRecorded = ({ metadata }: Release): boolean => records.some(({ id }) => id === metadata?.uid);
-  const lastRecorded = releases.findLastIndex(isRecorded);
-  const since = releases.filter((one, index) => !isRecorded(one) && (index > lastRecorded || isUnderWay(one)));
-  // If a release stopped halfway without a record, some services run its version, so no release is current.
-  const lastEnded = since.findLast((one) => !isUnderWay(one) && one.status?.rollout !== undefined)?.status;
-  const isMixed = lastEnded?.number !== undefined || ['Replaced', 'Interrupted'].includes(lastEnded?.phase ?? '');
-  const last = records.at(-1);
-  const current = last?.['status'] === 'deployed' ? last['number'] : last?.['returnedTo'];
+  const records = configMaps.map(parseRecord).sort((a, b) => a.number - b.number);
+  const { current, unrecorded } = mergeHistory(records, releases);
   const recorded = records.map((record): ReleaseRow => {
-    const release = releases.find(({ metadata }) => metadata?.uid === record['id']);
+    const { id, status, author, ...facts } = record;
+    const release = releases.find(({ metadata }) => metadata?.uid === id);
     return {
-      ...readRecord(record, release),
-      isCurrent: current !== undefined && !isMixed && record['number'] === current,
+      ...facts,
+      key: `record ${record.number}`,
+      // Prefer the author that the gateway wrote into the Release: any editor of the namespace can change the record's ConfigMap.
+      author: release?.spec.author?.username ?? author,
+      phase: readRecordPhase(status),
+      hasRecord: true,
+      isCurrent: record === current,
     };
   });
-  const others = since.filter((one) => readPhase(one) !== 'Unchanged').map(describeRelease);
-  return [...recorded, ...others].reverse();
+  return [...recorded, ...unrecorded.map(describeRelease)].reverse();
 }
 
-function readRecord(record: Readonly<Record<string, string>>, release: Release | undefined) {
-  const { number, time, author = '', status, command = '', images = '', commit, subject = '', returnedTo } = record;
+function parseRecord({ data = {} }: ConfigMap) {
+  const { id, number, time, author = '', status, command = '', images = '', commit, subject = '', returnedTo } = data;
   return {
-    key: `record ${number}`,
+    id,
     number: Number(number),
     time,
-    // Prefer the author that the gateway wrote into the Release: any editor of the namespace can change the record's ConfigMap.
-    author: release?.spec.author?.username ?? author,
-    phase: readRecordPhase(status),
+    author,
+    status,
     command,
     images,
-    git: commit === undefined ? undefined : { commit, subject, isDirty: record['isDirty'] === 'true' },
+    git: commit === undefined ? undefined : { commit, subject, isDirty: data['isDirty'] === 'true' },
     returnedTo: returnedTo === undefined ? undefined : Number(returnedTo),
-    hasRecord: true,
   };
 }
 

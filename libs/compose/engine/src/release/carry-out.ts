@@ -1,19 +1,12 @@
 // Carries a release from its start to its end. The release controller runs this, and so does the command where there is none.
 import { digestOf, labelValue, type Manifest } from '#compose';
-import { isFinished, type ReleaseSpec, type RolloutProgress } from '#compose/releases';
+import { findCurrent, isFinished, type ReleaseSpec, type RolloutProgress } from '#compose/releases';
 import { ApiError, errorMessage, formatKey, formatTime } from '#machinery';
 import { hasData, type Snapshot, takeSnapshot } from '../control/snapshot';
 import { isRunningJob, stopWorkload } from '../control/workload-control';
 import { afterServiceFailure, ServiceFailure } from '../state/observer';
 import { hasPods, type LiveObject, serviceOf } from '../state/project-objects';
-import {
-  findCurrent,
-  listRecords,
-  markReturn,
-  readRecord,
-  type RecordContent,
-  type ReleaseRecord,
-} from '../state/records';
+import { listRecords, markReturn, readRecord, type RecordContent, type ReleaseRecord } from '../state/records';
 import { listReleaseObjects, type LiveRelease } from '../state/release-objects';
 import { hasStamp } from '../state/revisions';
 import { type LiveWorkload, serviceStateOf } from '../state/service-state';

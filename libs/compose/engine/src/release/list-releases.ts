@@ -1,7 +1,7 @@
-import { isFinished, shortAuthorName } from '#compose/releases';
+import { mergeHistory, shortAuthorName } from '#compose/releases';
 import { type ProjectObjects } from '../state/project-objects';
-import { findCurrent, listRecords, type ReleaseRecord } from '../state/records';
-import { listReleaseObjects, type LiveRelease } from '../state/release-objects';
+import { listRecords, type ReleaseRecord } from '../state/records';
+import { listReleaseObjects } from '../state/release-objects';
 
 export interface ListedRelease extends Omit<ReleaseRecord, 'number' | 'status' | 'id' | 'returnedDigest'> {
   /** Absent for a release that waits, or that has ended without a record. */
@@ -17,13 +17,7 @@ export interface ListedRelease extends Omit<ReleaseRecord, 'number' | 'status' |
 /** The recorded releases, oldest first, and then those that have begun since and have no record. */
 export async function listReleases(objects: ProjectObjects): Promise<ListedRelease[]> {
   const [records, releases = []] = await Promise.all([listRecords(objects), listReleaseObjects(objects)]);
-  const isRecorded = ({ metadata }: LiveRelease): boolean => records.some(({ id }) => id === metadata?.uid);
-  const lastRecorded = releases.findLastIndex(isRecorded);
-  const since = releases.filter((one, index) => !isRecorded(one) && (index > lastRecorded || !isFinished(one)));
-  // If a release stopped halfway without a record, some services run its version, so no release is current.
-  const lastEnded = since.findLast((one) => isFinished(one) && one.status?.rollout !== undefined)?.status;
-  const isMixed = lastEnded?.number !== undefined || ['Replaced', 'Interrupted'].includes(lastEnded?.phase ?? '');
-  const current = isMixed ? undefined : findCurrent(records);
+  const { current, unrecorded } = mergeHistory(records, releases);
   const recorded = records.map((record): ListedRelease => {
     const { id, returnedDigest: _, ...facts } = record;
     const release = releases.find(({ metadata }) => metadata?.uid === id);
@@ -31,20 +25,18 @@ export async function listReleases(objects: ProjectObjects): Promise<ListedRelea
     const author = release?.spec.author?.username ?? facts.author;
     return { ...facts, author, name: release?.metadata?.name, isCurrent: record === current };
   });
-  const others = since
-    .filter(({ status }) => status?.phase !== 'Unchanged')
-    .map(({ metadata, spec, status }): ListedRelease => ({
-      number: status?.number,
-      name: metadata?.name,
-      time: metadata?.creationTimestamp ?? '',
-      author: spec.author?.username ?? '',
-      status: (status?.phase ?? 'Waiting').toLowerCase(),
-      command: spec.command,
-      images: spec.images ?? '',
-      digest: '',
-      ...spec.git,
-      isCurrent: false,
-    }));
+  const others = unrecorded.map(({ metadata, spec, status }): ListedRelease => ({
+    number: status?.number,
+    name: metadata?.name,
+    time: metadata?.creationTimestamp ?? '',
+    author: spec.author?.username ?? '',
+    status: (status?.phase ?? 'Waiting').toLowerCase(),
+    command: spec.command,
+    images: spec.images ?? '',
+    digest: '',
+    ...spec.git,
+    isCurrent: false,
+  }));
   return [...recorded, ...others];
 }
 

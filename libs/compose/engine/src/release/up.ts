@@ -1,6 +1,6 @@
 import { type Service } from '#api';
 import { digestOf, objectId, type Project, type ServicePlan } from '#compose';
-import { describeRelease, isFinished } from '#compose/releases';
+import { describeRelease, findCurrent, isFinished } from '#compose/releases';
 import { type Pins } from '#images/pins';
 import { UserError } from '#machinery';
 import { findPortChanges, hostsOf, selectBlocking } from '../control/handover';
@@ -10,7 +10,7 @@ import { whileHoldingVersions } from '../state/held-versions';
 import { addDigests } from '../state/image-facts';
 import { Observer } from '../state/observer';
 import { isClaim, isCurrent, isScheduled, isWorkload, serviceOf } from '../state/project-objects';
-import { findCurrent, listRecords, type ReleaseRecord } from '../state/records';
+import { listRecords, type ReleaseRecord } from '../state/records';
 import { listUnfinishedReleases } from '../state/release-objects';
 import { listReplicas, type Replica } from '../state/replica-list';
 import { serviceStateOf } from '../state/service-state';

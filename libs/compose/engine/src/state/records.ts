@@ -56,12 +56,6 @@ function parseRecord({ number, isDirty, returnedTo, ...texts }: Readonly<Record<
   } as ReleaseRecord;
 }
 
-/** The release that serves. Undefined if the last one has failed, and has not returned. */
-export function findCurrent(records: readonly ReleaseRecord[]): ReleaseRecord | undefined {
-  const last = records.at(-1);
-  return last?.status === 'deployed' ? last : records.find(({ number }) => number === last?.returnedTo);
-}
-
 export async function markReturn(
   objects: ProjectObjects,
   failed: ReleaseRecord,
