@@ -84,7 +84,8 @@ function decideSandbox(view: PodView): Decision {
     return latest.state === 'exited' && latest.exitCode !== 0 && !shouldRestart(pod, spec, kind, latest.exitCode ?? 0);
   });
   // As upstream: a pod with restartPolicy Never gets no second sandbox after it has run a container.
-  const isSpent = newest !== undefined && pod.spec?.restartPolicy === 'Never' && view.containers.length > 0;
+  const hasRun = (newest !== undefined && view.containers.length > 0) || hasReportedRun(pod);
+  const isSpent = pod.spec?.restartPolicy === 'Never' && hasRun;
   if (!wouldRun || hasFailedInit || isSpent) return decideTermination(view, finishing(view));
   const left = sandboxes
     .filter(({ state }) => state === 'ready')
@@ -94,6 +95,13 @@ function decideSandbox(view: PodView): Decision {
     backingOff: new Map(),
     state: 'running',
   };
+}
+
+/** The runtime knows nothing of a run if the machine was set up anew, or the store was restored from a backup. The pod's status still does. */
+function hasReportedRun({ status }: PodView['pod']): boolean {
+  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some(
+    ({ state, lastState }) => (state?.running ?? state?.terminated ?? lastState?.terminated) !== undefined,
+  );
 }
 
 function finishing(view: PodView): { since: number; graceSeconds: number } {

@@ -503,6 +503,23 @@ describe('pod worker', () => {
       expect(harness.runtime.takeCalls()).toEqual(['sandbox other', 'create main', 'start main']);
     });
 
+    it('fails a pod with restartPolicy Never whose container the runtime has lost, and does not run it again', async () => {
+      await harness.start();
+      harness.cluster.add(harness.pod('job', (pod) => (pod.spec!.restartPolicy = 'Never')));
+      await harness.run(100);
+      await harness.stop();
+      for (const { id } of await harness.runtime.listContainers()) await harness.runtime.removeContainer(id);
+      for (const { id } of await harness.runtime.listSandboxes()) await harness.runtime.removeSandbox(id);
+      harness.runtime.takeCalls();
+      await harness.start();
+      await harness.run(100);
+      expect(harness.status('job')).toMatchObject({
+        phase: 'Failed',
+        containerStatuses: [{ state: { terminated: { exitCode: 137, reason: 'ContainerStatusUnknown' } } }],
+      });
+      expect(harness.runtime.takeCalls()).toEqual([]);
+    });
+
     it('restarts a container that ended in the meantime', async () => {
       await harness.start();
       harness.cluster.add(harness.pod('web'));
