@@ -26,7 +26,10 @@ const preloaded = [
   'apps/composition/src/config/resolve-config.js',
 ];
 const declarations =
-  /^dist\/apps\/(?!nestor|server).*(component|(?<!from-)settings|cached-fields|reserved|thresholds|sysctls)\.js$/;
+  /^dist\/apps\/(?!nestor|server).*(component|(?<!from-)settings|cached-fields|reserved|thresholds|sysctls|quota-alarm)\.js$/;
+/** What every server needs to report its own problems. The rest of that folder is only for `nestor why`. */
+const problemBasics =
+  /^dist\/libs\/diagnosis\/src\/(advice|cluster-problems|create-problem|evidence|finding|format|merge-problems|problem|root-causes|subjects|volume-problems)\.js$/;
 /** Packages that are loaded on first use, from `node_modules`. */
 const unbundled = ['pg', 'typeorm'];
 /**
@@ -151,14 +154,16 @@ function adapt(path, code) {
   return `"use strict";const __dirname=require("node:path").join(__dist,${folder});${code}`;
 }
 
-/** A package is one part. In our own code each folder is one, down to those in `src`. */
+/** A package is one part. In our own code each folder is one, down to those in `src`, and in the server's large folders one level deeper. */
 function partOf(path) {
   // Each command needs the flags of all groups, but not their actions.
   if (/^dist\/apps\/nestor\/.*-commands\.js$/.test(path)) return posix.dirname(`dist/${cli}`);
   // Each process needs the declarations of all components, but only its own components' code.
   if (declarations.test(path)) return 'dist/apps/declarations';
+  if (problemBasics.test(path)) return 'dist/libs/diagnosis/basics';
+  const depth = path.startsWith('dist/apps/server/') ? 6 : 5;
   const [inPackage] = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? [];
-  return inPackage ?? posix.dirname(path).split('/').slice(0, 5).join('/');
+  return inPackage ?? posix.dirname(path).split('/').slice(0, depth).join('/');
 }
 
 /** @returns a comment that gives esbuild the source maps of the modules, for their definitions in a row */
