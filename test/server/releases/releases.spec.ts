@@ -25,10 +25,10 @@ describe('releases on a server', () => {
     await interrupted.printed(/Service migrate is running/);
     await interrupted.stop('SIGINT');
     expect(interrupted.output).toContain('goes on');
-    const again = lab.start('ann', 'up', first);
-    await again.printed(/Following release 1 of ann/);
     const second = lab.start('bob', 'up -o json', withMigration('two'));
     await second.printed(/Waiting for release 1 of ann/);
+    const again = lab.start('ann', 'up', first);
+    await again.printed(/Following release 1 of ann.*\nAfter it, release \S+ of bob/);
     await lab.killControllers();
     await eventually(() => inDb('touch /data/one'), START_MS);
     expect([await again.exitCode, again.output]).toEqual([0, expect.stringContaining('Release 1 deployed')]);
@@ -44,16 +44,22 @@ describe('releases on a server', () => {
 
   it('returns from a version that crashes, and shows its last words', async () => {
     const services = withMigration('three');
-    services.web.command = ['sh', '-c', 'echo no database; exit 1'];
+    services.web.command = [
+      'sh',
+      '-c',
+      'for line in first 2 3 4 5 6 7 8 9; do echo $$line; done; echo no database; exit 1',
+    ];
     const plan = await lab.compose('ann', 'up --dry-run', services);
     expect(plan).toMatch(/web is replaced with app \(\w+\), and keeps serving meanwhile\n +changed variable: TEXT\n/);
     expect(plan).not.toContain('three');
     const listPods = () => lab.as('ann', 'kubectl get pods -l compose.nestor.dev/service=web -o name');
     const pod = await eventually(async () => /^\S+\n$/.exec(await listPods())![0]);
     const visitor = lab.startVisitor();
-    await expect(lab.compose('ann', 'up', services)).rejects.toThrow(
-      /keeps exiting[^]*no database[^]*Release 2 serves now/,
-    );
+    const failed = lab.start('ann', 'up', services);
+    expect(await failed.exitCode).toBe(1);
+    expect(failed.output).toMatch(/keeps exiting[^]*log: +first[^]*no database[^]*Release 2 serves now/);
+    expect(failed.output).not.toMatch(/kubectl .*logs/);
+    expect(await lab.compose('ann', 'rollback --dry-run')).toMatch(/db is unchanged[^]*web is unchanged/);
     await visitor.stop();
     expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['two']));
     expect(await findCurrent()).toMatchObject([{ number: 2 }]);
@@ -119,7 +125,8 @@ describe('releases on a server', () => {
   });
 
   it("gives an image's VOLUME a claim, takes its HEALTHCHECK, and creates no Release for an unchanged project", async () => {
-    await lab.upload('cache', { Volumes: { '/data': {} }, Healthcheck: { Test: ['CMD', 'true'], Interval: 1e9 } });
+    const config = { Volumes: { '/data': {} }, Healthcheck: { Test: ['CMD', 'true'], Interval: 1e9 } };
+    await lab.upload('cache', config);
     const cache = (SIZE: string) => ({
       cache: {
         image: 'cache',
@@ -131,6 +138,7 @@ describe('releases on a server', () => {
     });
     expect(await lab.compose('ann', 'up', cache('1'))).toContain('(healthy)');
     await lab.compose('ann', 'exec -T cache cp /version /data/kept');
+    await lab.upload('cache', config, 'second');
     expect(await lab.compose('ann', 'up', cache('2'))).not.toContain('Warning');
     expect(await lab.compose('ann', 'exec -T cache cat /data/kept')).toBe('cache');
     const before = await lab.as('ann', 'kubectl get releases -o name');

@@ -68,7 +68,9 @@ class ReleaseRun {
         if (job.isTemporary(error)) throw error;
         if (error instanceof OverwrittenError)
           return this.end({ phase: 'Failed', number: null, failure: error.message });
-        await this.noteFailure(describeError(error), error instanceof ServiceFailure ? error.services : []);
+        const failedServices = error instanceof ServiceFailure ? error.services : [];
+        const losesPods = error instanceof ServiceFailure && (await this.willReturn(failedServices));
+        await this.noteFailure(losesPods ? error.reportAfterReturn : describeError(error), failedServices);
       }
     }
     const outcome = await this.recover().catch((error: unknown) => {
@@ -228,7 +230,7 @@ class ReleaseRun {
     const target = records.findLast(({ status }) => status === 'deployed');
     if (target === undefined || journal.status.hasNoWayBack) return afterServiceFailure;
     const rollback = `nestor compose rollback ${target.number} --no-jobs`;
-    if (!this.returnsByItself())
+    if (!this.returnsByItself(journal.status.failedServices))
       return `${afterServiceFailure}\nReturn to the last release that worked with: ${rollback}`;
     let kept: readonly LiveWorkload[];
     try {
@@ -272,11 +274,17 @@ class ReleaseRun {
     return record ?? target;
   }
 
-  private returnsByItself(): boolean {
+  private async willReturn(failedServices: readonly string[]): Promise<boolean> {
+    if (this.journal.status.hasNoWayBack || !this.returnsByItself(failedServices)) return false;
+    const records = await this.warnOnFailure('cannot read the releases', () => listRecords(this.session.objects));
+    return records?.some(({ status }) => status === 'deployed') === true;
+  }
+
+  private returnsByItself(failedServices: readonly string[] = []): boolean {
     const { content } = this;
     const { cancel } = this.job.spec;
     if (cancel !== undefined) return cancel === 'return';
-    const { rollout, failedServices = [] } = this.journal.status;
+    const { rollout } = this.journal.status;
     // Without the content, its flags are unknown. Only a release that has replaced another has something to undo then.
     if (content === undefined) return rollout === undefined;
     const started =
@@ -349,7 +357,7 @@ class ReleaseRun {
     if (snapshots.length === 0 || !hasStartedService) return [];
     const { namespace } = this.session.objects;
     return [
-      'The volumes keep what the Jobs have written. To bring back their data from before this release, and lose all later writes:',
+      'The volumes keep what the Jobs have written. Only if that has harmed the data: this brings back the data from before the release, and takes all later writes out of use:',
       ...snapshots.map(({ claim, snapshot }) => `  nestor volume rollback ${formatKey(namespace, claim)} ${snapshot}`),
     ];
   }

@@ -1,4 +1,4 @@
-import { mergeHistory, shortAuthorName } from '#compose/releases';
+import { mergeHistory, type ReleaseStatus, shortAuthorName } from '#compose/releases';
 import { type ProjectObjects } from '../state/project-objects';
 import { listRecords, type ReleaseRecord } from '../state/records';
 import { listReleaseObjects } from '../state/release-objects';
@@ -12,6 +12,8 @@ export interface ListedRelease extends Omit<ReleaseRecord, 'number' | 'status' |
   readonly status: string;
   /** Whether this is the release that serves. */
   readonly isCurrent: boolean;
+  /** The snapshots from before its Jobs, for as long as its Release exists. */
+  readonly snapshots?: ReleaseStatus['snapshots'];
 }
 
 /** The recorded releases, oldest first, and then those that have begun since and have no record. */
@@ -23,7 +25,13 @@ export async function listReleases(objects: ProjectObjects): Promise<ListedRelea
     const release = releases.find(({ metadata }) => metadata?.uid === id);
     // Prefer the author that the gateway wrote into the Release: any editor of the namespace can change the record's ConfigMap.
     const author = release?.spec.author?.username ?? facts.author;
-    return { ...facts, author, name: release?.metadata?.name, isCurrent: record === current };
+    return {
+      ...facts,
+      author,
+      name: release?.metadata?.name,
+      isCurrent: record === current,
+      snapshots: release?.status?.snapshots,
+    };
   });
   const others = unrecorded.map(({ metadata, spec, status }): ListedRelease => ({
     number: status?.number,
@@ -36,6 +44,7 @@ export async function listReleases(objects: ProjectObjects): Promise<ListedRelea
     digest: '',
     ...spec.git,
     isCurrent: false,
+    snapshots: status?.snapshots,
   }));
   return [...recorded, ...others];
 }

@@ -278,7 +278,7 @@ function findSame<T extends LiveObject>(objects: readonly T[], wanted: LiveObjec
   return objects.find((one) => objectId(one) === objectId(wanted));
 }
 
-/** Everything except the pods. The digest stands for the labels and annotations. */
+/** Everything except the pods. The digest stands for the labels and annotations. Only some clients give the items of a list an `apiVersion`. */
 function describeSettings(object: LiveWorkload): unknown {
-  return { ...object, metadata: writtenDigest(object), spec: { ...object.spec, template: null } };
+  return { ...object, apiVersion: null, metadata: writtenDigest(object), spec: { ...object.spec, template: null } };
 }

@@ -23,7 +23,8 @@ import { Journal } from './journal';
 
 /** The advice after Ctrl-C, depending on whether the controller or this command carries the release out. */
 const afterInterruption = {
-  controller: 'A release that has begun goes on. The same command follows it again, and nestor compose cancel ends it.',
+  controller:
+    'A release that has begun goes on. Until it has ended, the same command follows it again. nestor compose releases shows its state, and nestor compose cancel ends it.',
   command: 'Updated services keep running, and no release has them until you run the command again.',
 };
 
@@ -79,13 +80,15 @@ async function findOrCreate(
   submission: Submission,
   earlier: readonly LiveRelease[],
 ): Promise<LiveRelease | undefined> {
-  const { content, fingerprint } = submission;
-  const last = earlier.findLast((one) => !isFinished(one));
-  const isRepetition =
-    fingerprint !== undefined && last?.spec.fingerprint === fingerprint && content.flags.replace !== true;
-  if (isRepetition && last.spec.cancel === undefined) {
-    reporter.say(`Following ${reporter.escape(describeRelease(last))}, which deploys the same`);
-    return last;
+  const { content } = submission;
+  const unfinished = earlier.filter((one) => !isFinished(one));
+  const last = unfinished.at(-1);
+  const repeated = await findRepeated(objects, submission, unfinished);
+  if (repeated !== undefined) {
+    reporter.say(`Following ${reporter.escape(describeRelease(repeated))}, which deploys the same`);
+    for (const later of unfinished.slice(unfinished.indexOf(repeated) + 1))
+      reporter.say(`After it, ${reporter.escape(describeRelease(later))} has its turn`);
+    return repeated;
   }
   let cause = 'the project is too large for a Release';
   const packed = packContent(content);
@@ -99,6 +102,28 @@ async function findOrCreate(
     throw new UserError(`cannot wait for ${describeRelease(last)}: ${cause}; try again when it has ended`);
   reporter.warn(undefined, `this command carries out the release itself, so do not interrupt it: ${cause}`);
   return undefined;
+}
+
+/**
+ * The unfinished release that the command repeats. If others wait behind it, it must also have the same author and commit: otherwise the
+ * command may be meant to undo those others.
+ */
+async function findRepeated(
+  objects: ProjectObjects,
+  { content, fingerprint, git }: Submission,
+  unfinished: readonly LiveRelease[],
+): Promise<LiveRelease | undefined> {
+  if (fingerprint === undefined || content.flags.replace === true) return undefined;
+  const same = unfinished.findLast(({ spec }) => spec.fingerprint === fingerprint && spec.cancel === undefined);
+  if (same === undefined || same === unfinished.at(-1)) return same;
+  const isOwn = same.spec.git?.commit === git?.commit && same.spec.author?.username === (await readUsername(objects));
+  return isOwn ? same : undefined;
+}
+
+/** Empty if the cluster does not tell. */
+async function readUsername({ client }: ProjectObjects): Promise<string> {
+  const review = await ignoring(client.create(resources.selfSubjectReviews, {}), 'NotFound', 'Forbidden');
+  return review?.status?.userInfo?.username ?? '';
 }
 
 async function createRelease(objects: ProjectObjects, submission: Submission, packed: Buffer): Promise<LiveRelease> {
@@ -145,12 +170,7 @@ async function carryOutHere(
   session: Session,
   { command, git, content, around = (work) => work() }: Submission,
 ): Promise<ReleaseStatus> {
-  const review = await ignoring(
-    session.objects.client.create(resources.selfSubjectReviews, {}),
-    'NotFound',
-    'Forbidden',
-  );
-  const author = review?.status?.userInfo?.username ?? '';
+  const author = await readUsername(session.objects);
   const journal = new Journal();
   await around(() =>
     carryOut(session, { id: randomUUID(), spec: { command, git }, author, content, journal, isTemporary: isOutage }),

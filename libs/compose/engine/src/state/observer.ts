@@ -1,4 +1,5 @@
 import { resources } from '#api';
+import type { ContainerLog, Problem } from '#diagnosis';
 import { type Progress } from '#images/build';
 import { formatDuration, UserError } from '#machinery';
 import { type LiveObject } from './project-objects';
@@ -17,10 +18,14 @@ export const afterServiceFailure =
   'What has started keeps running. See nestor compose ps --all, and nestor compose logs SERVICE.';
 
 export class ServiceFailure extends UserError {
-  /** @param report the failures and their causes */
+  /**
+   * @param report the failures and their causes
+   * @param reportAfterReturn the same for a reader who can no longer inspect the pods, because a rollback has replaced them
+   */
   constructor(
     readonly report: string,
     readonly services: readonly string[],
+    readonly reportAfterReturn = report,
   ) {
     super(`${report}\n\n${afterServiceFailure}`);
   }
@@ -87,15 +92,38 @@ export class Observer {
       import('#diagnosis'),
       import('#diagnosis/gather'),
     ]);
-    const all = diagnose(await gather(client, { namespaces: [namespace], now: clock.now() }));
+    const snapshot = await gather(client, { namespaces: [namespace], now: clock.now() });
+    const all = diagnose(snapshot);
     const causes = failures.flatMap(({ object }) =>
       causesOf(all, { kind: object.kind, namespace, name: object.metadata?.name ?? '' }),
     );
     const summary = failures.map(({ message }) => this.session.reporter.escape(message)).join('\n');
-    const report = [summary, formatProblems([...new Set(causes)])].filter(Boolean).join('\n\n');
+    const formatReport = (problems: readonly Problem[]): string =>
+      [summary, formatProblems(problems)].filter(Boolean).join('\n\n');
+    const distinct = [...new Set(causes)];
+    // A rollback leaves Jobs and their pods alone.
+    const prefixes = failures
+      .filter(({ object }) => object.kind !== 'Job')
+      .map(({ object }) => `${object.metadata?.name}-`);
+    const isReplaced = (pod: string): boolean => prefixes.some((prefix) => pod.startsWith(prefix));
     return new ServiceFailure(
-      report,
+      formatReport(distinct),
       failures.flatMap(({ service }) => service ?? []),
+      formatReport(distinct.map((cause) => quoteLogs(cause, snapshot.logs ?? [], isReplaced))),
     );
   }
+}
+
+/** Replaces the steps that read a log of a replaced pod by the end of that log, and drops the other steps for such a pod. */
+function quoteLogs(cause: Problem, logs: readonly ContainerLog[], isReplaced: (pod: string) => boolean): Problem {
+  const obsolete = cause.steps.filter(({ command }) => command.some(isReplaced));
+  const log = logs.find(({ pod, lines }) => lines.length > 0 && obsolete.some(({ command }) => command.includes(pod)));
+  const evidence =
+    log === undefined
+      ? cause.evidence
+      : [
+          ...cause.evidence.filter(({ source }) => source !== 'log'),
+          { source: 'log' as const, text: log.lines.join('\n') },
+        ];
+  return { ...cause, evidence, steps: cause.steps.filter((step) => !obsolete.includes(step)) };
 }

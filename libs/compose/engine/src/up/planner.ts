@@ -15,7 +15,7 @@ import { keepCertificates, selectBlocking } from '../control/handover';
 import { ensureNamespace } from '../state/namespace';
 import { type LivePod } from '../state/pod-state';
 import { isClaim, isCurrent, isWorkload, type LiveObject, type ProjectObjects } from '../state/project-objects';
-import { withRevisions } from '../state/revisions';
+import { withPinAnnotation, withRevisions } from '../state/revisions';
 import { checkFreePorts } from '../state/target';
 import { checkAdmission, QuotaError } from './admission';
 import { type BuiltImages } from './build-images';
@@ -114,7 +114,7 @@ export class Planner {
     const changed = manifests.filter((one) => !isUnchanged(one));
     const checks = [
       ...(isDeployed(target) ? [this.checkAdmission(plan, manifests)] : []),
-      ...changed.map((one) => objects.check(one)),
+      ...changed.map((one) => objects.check(withOwnPins(one))),
     ];
     for (const result of await Promise.allSettled(checks)) if (result.status === 'rejected') throw result.reason;
     this.checked = manifests;
@@ -138,4 +138,9 @@ export class Planner {
       this.removesFirst = true;
     }
   }
+}
+
+/** A rollout names the versions of its uploaded images itself. Without the annotation, admission would warn the dry run of the latest uploads. */
+function withOwnPins(manifest: Manifest): Manifest {
+  return ['Deployment', 'DaemonSet'].includes(manifest.kind) ? (withPinAnnotation(manifest, '') as Manifest) : manifest;
 }
