@@ -69,8 +69,8 @@ function findEnding(
   }
   const successor = later.findLast((one) => one.spec.replaces === true && one.spec.cancel === undefined);
   if (successor !== undefined)
-    return { phase: 'Replaced', message: `It was replaced by ${describeRelease(successor)}.` };
+    return { phase: 'Replaced', message: `This release was replaced by ${describeRelease(successor)}.` };
   if (spec.cancel !== undefined && !hasStarted)
-    return { phase: 'Cancelled', message: 'It was cancelled before it started, and changed nothing.' };
+    return { phase: 'Cancelled', message: 'This release was cancelled before it started, and changed nothing.' };
   return undefined;
 }

@@ -24,7 +24,7 @@ describe('releases on a server', () => {
     const interrupted = lab.start('ann', 'up', first);
     await interrupted.printed(/Service migrate is running/);
     await interrupted.stop('SIGINT');
-    expect(interrupted.output).toContain('goes on');
+    expect(interrupted.output).toMatch(/goes on.* cancel .*shop-\w+ ends it/);
     const second = lab.start('bob', 'up -o json', withMigration('two'));
     await second.printed(/Waiting for release 1 of ann/);
     const again = lab.start('ann', 'up', first);
@@ -83,6 +83,7 @@ describe('releases on a server', () => {
     const edit = `kubectl patch release ${name.name} --type merge -p '{"spec":{"contentDigest":"0"}}'`;
     await expect(lab.as('ann', edit)).rejects.toThrow('cannot change');
     await lab.onServer('nestor user remove bob');
+    expect([await release.exitCode, release.output]).toEqual([1, expect.stringContaining('no longer accepts your')]);
     const status = () =>
       lab.as('ann', `kubectl get release ${name.name} -o jsonpath='{.status.phase} {.status.failure}'`);
     await eventually(async () => expect(await status()).toMatch(/^Failed .*bob has been removed/));
@@ -94,9 +95,17 @@ describe('releases on a server', () => {
     await hanging.printed(/Service migrate is running/);
     const successor = lab.start('ann', 'up --replace', withMigration('six', untilReleased('six')));
     await successor.printed(/Service migrate is running/);
-    expect([await hanging.exitCode, hanging.output]).toEqual([1, expect.stringContaining('It was replaced by')]);
+    expect([await hanging.exitCode, hanging.output]).toEqual([
+      1,
+      expect.stringContaining('This release was replaced by'),
+    ]);
     expect(await lab.compose('ann', 'cancel')).toMatch(/Service migrate stopped[^]*Release 2 serves now/);
     expect(await successor.exitCode).toBe(1);
+    expect((await listReleases()).slice(-2)).toMatchObject([
+      { number: 4, status: 'failed', failure: expect.stringContaining('bob has been removed') },
+      { status: 'cancelled' },
+    ]);
+    expect(await lab.compose('ann', 'restart')).toContain('migrate belongs to a release that was rolled back');
     expect(await inDb('cat /data/log')).toBe('one\ntwo\nthree\n');
   });
 

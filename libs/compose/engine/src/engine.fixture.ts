@@ -210,6 +210,11 @@ export class Shop {
       const { replicas = 1, template } = deployment.spec!;
       this.removePods(deployment.metadata!.name!);
       const isMissing = template.spec?.containers[0]?.image === 'missing';
+      const readyReplicas = isMissing ? 0 : replicas;
+      if (deployment.status?.readyReplicas !== readyReplicas)
+        api.edit(resources.deployments, `shop/${deployment.metadata!.name}`, (one) =>
+          Object.assign(one, { status: { readyReplicas } }),
+        );
       const state = isMissing ? { waiting: { reason: 'ErrImagePull' } } : { running: {} };
       const containerStatuses = [{ ready: !isMissing, restartCount: 0, state }];
       for (let index = 0; index < replicas; index++) {

@@ -21,7 +21,7 @@ export function findCurrent<Outcome extends RecordedOutcome>(records: readonly O
 }
 
 /**
- * Finds the record of the release that serves, and the Releases that are listed after the records because they have none.
+ * Finds the record of the release that serves, and the Releases that are listed although they have no record.
  * Both arguments are sorted with the oldest first.
  */
 export function mergeHistory<Outcome extends RecordedOutcome, Live extends DeepReadonly<Release>>(
@@ -34,8 +34,26 @@ export function mergeHistory<Outcome extends RecordedOutcome, Live extends DeepR
   // If a release stopped halfway without a record, some services run its version, so no release is current.
   const lastEnded = since.findLast((one) => isFinished(one) && one.status?.rollout !== undefined)?.status;
   const isMixed = lastEnded?.number !== undefined || ['Replaced', 'Interrupted'].includes(lastEnded?.phase ?? '');
+  // The release of a removed user has changed services, but could not write its record.
+  const failedEarlier = releases.filter(
+    (one) =>
+      !isRecorded(one) &&
+      !since.includes(one) &&
+      one.status?.phase === 'Failed' &&
+      isBetweenRecords(one.status.number, records),
+  );
   return {
     current: isMixed ? undefined : findCurrent(records),
-    unrecorded: since.filter(({ status }) => status?.phase !== 'Unchanged'),
+    unrecorded: [...failedEarlier, ...since.filter(({ status }) => status?.phase !== 'Unchanged')],
   };
+}
+
+/** A lower number may have had a record, which was pruned. */
+function isBetweenRecords(number: number | undefined, records: readonly RecordedOutcome[]): boolean {
+  return number !== undefined && number > (records[0]?.number ?? 0);
+}
+
+/** For a stable sort that keeps the releases without a number at the end. */
+export function compareReleaseNumbers(a: { readonly number?: number }, b: { readonly number?: number }): number {
+  return (a.number ?? Number.MAX_SAFE_INTEGER) - (b.number ?? Number.MAX_SAFE_INTEGER);
 }

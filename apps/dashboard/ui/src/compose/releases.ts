@@ -1,6 +1,6 @@
 import type { ConfigMap } from '#api';
 import type { GitState, Release, ReleasePhase } from '#compose/releases';
-import { isFinished, mergeHistory } from '#compose/releases/history';
+import { compareReleaseNumbers, isFinished, mergeHistory } from '#compose/releases/history';
 
 export const releaseLabel = 'compose.nestor.dev/release-of';
 /** Only a cluster of servers has this resource, and only after its first release. */
@@ -54,12 +54,12 @@ export function mergeReleases(configMaps: readonly ConfigMap[], releases: readon
       key: `record ${record.number}`,
       // Prefer the author that the gateway wrote into the Release: any editor of the namespace can change the record's ConfigMap.
       author: release?.spec.author?.username ?? author,
-      phase: readRecordPhase(status),
+      phase: release?.status?.phase === 'Cancelled' ? 'Cancelled' : readRecordPhase(status),
       hasRecord: true,
       isCurrent: record === current,
     };
   });
-  return [...recorded, ...unrecorded.map(describeRelease)].reverse();
+  return [...recorded, ...unrecorded.map(describeRelease)].sort(compareReleaseNumbers).reverse();
 }
 
 function parseRecord({ data = {} }: ConfigMap) {

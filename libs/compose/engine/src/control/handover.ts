@@ -1,7 +1,7 @@
 // Keeps a domain served while its service changes its name or its port.
 import { type Ingress, type NetworkPolicy, type PodTemplateSpec, type Service } from '#api';
 import { type Manifest, objectId } from '#compose';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, UserError } from '#machinery';
 import { hostPortsOf, isPodTerminal } from '#pods';
 import { type LivePod } from '../state/pod-state';
 import { isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
@@ -19,6 +19,22 @@ function domainPortOf(object: LiveObject | undefined): number | undefined {
 export function hostsOf(objects: readonly LiveObject[]): string[] {
   const ingresses = objects.filter(({ kind }) => kind === 'Ingress') as DeepReadonly<Ingress>[];
   return ingresses.flatMap(({ spec }) => spec?.tls?.[0]?.hosts ?? []);
+}
+
+/** The older of two Ingresses for one host and path gets all requests. @throws UserError if one of `staying` has such a route of `wanted` */
+export function checkFreeDomains(wanted: readonly LiveObject[], staying: readonly LiveObject[]): void {
+  const listRoutes = (object: LiveObject): string[] =>
+    ((object.kind === 'Ingress' && (object as DeepReadonly<Ingress>).spec?.rules) || []).flatMap(
+      ({ host = '', http }) => (http?.paths ?? []).map(({ path = '/' }) => (path === '/' ? host : host + path)),
+    );
+  const routes = wanted.flatMap(listRoutes);
+  for (const holder of staying) {
+    const taken = listRoutes(holder).find((route) => routes.includes(route));
+    if (taken !== undefined)
+      throw new UserError(
+        `${taken} belongs to the service ${serviceOf(holder)} of other files; add --remove-orphans to remove that service and take the domain`,
+      );
+  }
 }
 
 /**

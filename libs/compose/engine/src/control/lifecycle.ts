@@ -25,6 +25,7 @@ import {
   canRoll,
   hasExited,
   isStopped,
+  isWithdrawn,
   listPods,
   overlaps,
   signalRequest,
@@ -75,11 +76,8 @@ export async function start(session: Session, named: Named, options: WaitOptions
   if (!selection.owned.some(hasPods))
     throw new UserError(`${selection.objects.project} has no container to start; nestor compose up creates them`);
   const blocked = findBlocked(selection, [...services]);
-  await startServices(
-    { ...selection, services: [...services].filter((one) => !blocked.has(one)) },
-    options,
-    (dependency) => [dependency],
-  );
+  const startable = [...services].filter((one) => !blocked.has(one));
+  await startServices(withoutWithdrawnJobs({ ...selection, services: startable }, named), options, (one) => [one]);
   await suspendSchedules(selection, false);
   const [problem] = blocked.values();
   if (problem !== undefined) throw new UserError(`${problem}; nestor compose up creates it`);
@@ -122,7 +120,7 @@ async function collectRestart(session: Session, named: Named, options: RestartOp
   for (const service of options.deps ? services : [])
     for (const other of selection.project?.selected.map(labelValue) ?? [])
       if (findDependencies(selection, other).some((one) => one.restart && one.name === service)) services.add(other);
-  const all = { ...selection, services: [...services] };
+  const all = withoutWithdrawnJobs({ ...selection, services: [...services] }, named);
   const workloads = selectWorkloads(all).filter((one) => servicesIn(one).length > 0);
   // On a developer's cluster, replicas restart together, as in Docker.
   const isProduction = session.cluster.local?.isServer !== false;
@@ -221,6 +219,18 @@ async function select(session: Session, named: Named): Promise<Selection> {
   );
   const services = (named.length > 0 ? named : (project?.selected ?? started)).map(labelValue);
   return { ...session, owned, services };
+}
+
+/** Their dependents do not wait for them, as in the rollback that has left them behind. @throws UserError if one of them is named */
+function withoutWithdrawnJobs(selection: Selection, named: Named): Selection {
+  const withdrawn = selectWorkloads(selection).filter(isWithdrawn).flatMap(servicesIn);
+  for (const name of withdrawn) {
+    const reason = `${name} belongs to a release that was rolled back`;
+    if (named.map(labelValue).includes(name))
+      throw new UserError(`${reason}; nestor compose up ${name} runs the version of your files`);
+    selection.reporter.say(`Service ${reason}, and does not run again`);
+  }
+  return { ...selection, services: selection.services.filter((one) => !withdrawn.includes(one)) };
 }
 
 /** The workloads of the services, with their port forwarders. */

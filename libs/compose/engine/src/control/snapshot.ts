@@ -8,18 +8,19 @@ import { hasPods, isClaim, type LiveObject, type ProjectObjects, writtenDigest }
 import { pinImages, plannedRevision } from '../state/revisions';
 import { type LiveWorkload, selectPods } from '../state/service-state';
 import { uses } from './removal';
-import { toStartedManifest } from './workload-control';
+import { isWithdrawn, toStartedManifest } from './workload-control';
 
 export type Snapshot = Awaited<ReturnType<typeof takeSnapshot>>;
 
-/** `manifests` create the project again, except its claims. Viewers may see `digest`, which `stop` and `restart` do not change. */
+/** `manifests` create the project again, except its claims and withdrawn Jobs. Viewers may see `digest`, which `stop` and `restart` do not change. */
 export async function takeSnapshot(objects: ProjectObjects) {
   const [owned, pods] = await Promise.all([objects.owned(), objects.list(resources.pods)]);
-  const workloads = owned.filter(hasPods);
+  const current = owned.filter((one) => !isWithdrawn(one));
+  const workloads = current.filter(hasPods);
   // A Secret without data has only the salt of its service.
   const isNeeded = (one: LiveObject): boolean =>
     !hasData(one) || (one.kind === 'Secret' && !(one as Secret).data) || workloads.some((user) => uses(user, one));
-  const manifests = owned
+  const manifests = current
     .filter((one) => !isClaim(one) && one.kind !== 'Pod' && !one.metadata?.deletionTimestamp && isNeeded(one))
     .sort((a, b) => compareText(objectId(a), objectId(b)))
     .map((live) => {

@@ -13,6 +13,9 @@ import { type LiveWorkload, selectPods } from '../state/service-state';
 /** On a stopped workload: the replicas that a Deployment had. In the node selector of a stopped DaemonSet, it matches no node. */
 const stoppedKey = 'compose.nestor.dev/stopped';
 
+/** On a Job: see `withdrawJob`. */
+const withdrawnKey = 'compose.nestor.dev/withdrawn';
+
 export interface StopOptions {
   /** Seconds until SIGKILL. Default: `stop_grace_period`. */
   readonly timeout?: number;
@@ -21,6 +24,18 @@ export interface StopOptions {
 
 export function isStopped({ metadata }: LiveObject): boolean {
   return metadata?.annotations?.[stoppedKey] !== undefined;
+}
+
+/**
+ * Marks a Job that a rollback has left behind, and that so belongs to no current release. It stays for its log, and may still run to its
+ * end, but only `up` or `rollback` start it again: its migration may be what has failed.
+ */
+export function withdrawJob(objects: ProjectObjects, job: LiveObject): Promise<void> {
+  return objects.patch(job, { metadata: { annotations: { [withdrawnKey]: 'true' } } });
+}
+
+export function isWithdrawn({ metadata }: LiveObject): boolean {
+  return metadata?.annotations?.[withdrawnKey] !== undefined;
 }
 
 /** Whether the object is a Job that has neither finished nor been suspended. */
@@ -146,7 +161,7 @@ async function endPods(
   }
 }
 
-/** Starts the replicas that are stopped or have exited, with the settings that they had. Stops the Jobs that this release has started and that still run. Resolves with whether it stopped any. */
+/** Starts the replicas that are stopped or have exited, with the settings that they had. Resolves with whether it started any. */
 export async function startWorkload(objects: ProjectObjects, workload: LiveWorkload): Promise<boolean> {
   const pods = await listPods(objects, workload);
   if (workload.kind === 'Job') {
@@ -156,7 +171,10 @@ export async function startWorkload(objects: ProjectObjects, workload: LiveWorkl
     if (hasEnded) await repeatJob(objects, workload);
     else if (running.length < Math.min(pods.length, (workload as Job).spec?.completions ?? 1))
       await replaceJobKeepingPods(objects, workload);
-    else return false;
+    else {
+      if (isWithdrawn(workload)) await objects.patch(workload, { metadata: { annotations: { [withdrawnKey]: null } } });
+      return false;
+    }
     return true;
   }
   if (!isStopped(workload)) {
@@ -201,6 +219,7 @@ export function toStartedManifest(live: LiveObject): Manifest {
   const spec: Partial<JobSpec & DeploymentSpec> = rest.spec ?? {};
   const pod: Partial<PodSpec> = spec.template?.spec ?? {};
   delete annotations['deployment.kubernetes.io/revision'];
+  delete annotations[withdrawnKey];
   if (replicas) spec.replicas = Number(replicas);
   delete spec.paused;
   delete spec.suspend;

@@ -184,7 +184,8 @@ class ReleaseRun {
         dependencies,
       });
     });
-    if (record !== undefined) reporter.say(`Release ${record.number} ${status}`);
+    if (record !== undefined)
+      reporter.say(`Release ${record.number} ${spec.cancel === undefined ? status : 'cancelled'}`);
     return record;
   }
 

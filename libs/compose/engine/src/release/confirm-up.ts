@@ -25,7 +25,7 @@ export async function confirmUp(
   const built = services.filter((name) => project.services[name]?.build && request.build !== false);
   const details = preview && [
     ...formatChanges(preview).map((line) => `  ${session.reporter.escape(line)}`),
-    'A dry run reads no new image. If one has a VOLUME, its service stops before the new version starts.',
+    'A dry run reads no new image, so it shows the deployed digest of a tag that has moved. If a new image has a VOLUME, its service stops before the new version starts.',
     ...(built.length > 0
       ? [`A dry run builds nothing. If their images change, these are replaced too: ${built.join(', ')}.`]
       : []),

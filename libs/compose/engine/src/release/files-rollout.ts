@@ -84,7 +84,7 @@ export async function openFilesRollout(
     objects: content.objects,
     services,
     goal: goalOf(flags),
-    async makeRoom() {
+    async prepare() {
       const claims = existing.filter(({ metadata }) => content.renewedClaims.includes(metadata?.uid ?? ''));
       await objects.remove(existing.filter((one) => claims.some((claim) => uses(one, claim))));
       await objects.remove(claims);

@@ -71,6 +71,11 @@ async function readPatiently(
       return await client.get(releases, objectKey(first));
     } catch (error) {
       if (hasReason(error, 'NotFound')) throw new UserError('the release was deleted; see nestor compose ps --all');
+      if (hasReason(error, 'Unauthorized', 'Forbidden')) {
+        const problem = `the cluster no longer accepts your credentials (${errorMessage(error)})`;
+        const outcome = 'It stops if your user was removed, and otherwise goes on';
+        throw new UserError(`${problem}, but ${describeRelease(first)} was created. ${outcome}; ${followAgain}`);
+      }
       if (!(error instanceof ApiError) || (error.code < 500 && error.code !== 429)) throw error;
       if (clock.monotonic() - startedAt > PATIENCE_MS) {
         const problem = `the cluster has not responded for ${formatDuration(PATIENCE_MS)} (${errorMessage(error)})`;

@@ -193,7 +193,9 @@ describe('run', () => {
   async function run(name: string, flags: Partial<UpRequest> = {}): Promise<string | undefined> {
     build('b');
     const tool = { image: 'app', depends_on: ['web'] };
-    const session = shop.open({ services: { ...services, tool } }, {}, (source) => {
+    // As `run` does, which turns the service into one that runs once.
+    const oneOff = { ...{ ...services, tool }[name], restart: 'no' };
+    const session = shop.open({ services: { ...services, tool, [name]: oneOff } }, {}, (source) => {
       const project = loadProject(source, [name]);
       return { name: project.name, files: project.files, project };
     });
@@ -216,6 +218,17 @@ describe('run', () => {
   it.each(['migrate', 'web', 'tool'])('gives %s the deployed version without --build', async (name) => {
     expect(await run(name)).toBe('a');
   });
+
+  it.each(['migrate', 'web', 'tool'])(
+    'does not give %s the version of a release that was rolled back',
+    async (name) => {
+      await addUpload(app, 'c', 'a');
+      const broken = { image: 'missing', restart: 'always' };
+      await expect(up('c', {}, { broken })).rejects.toThrow('Release 1 serves now');
+      expect(versions()).toEqual(['c', 'a', 'a']);
+      expect(await run(name, { deps: false })).toBe('a');
+    },
+  );
 
   it('leaves a dependency that was deployed during its build', async () => {
     await shop.down({ services });

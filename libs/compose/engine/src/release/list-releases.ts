@@ -1,4 +1,4 @@
-import { mergeHistory, type ReleaseStatus, shortAuthorName } from '#compose/releases';
+import { compareReleaseNumbers, mergeHistory, type ReleaseStatus, shortAuthorName } from '#compose/releases';
 import { type ProjectObjects } from '../state/project-objects';
 import { listRecords, type ReleaseRecord } from '../state/records';
 import { listReleaseObjects } from '../state/release-objects';
@@ -12,11 +12,13 @@ export interface ListedRelease extends Omit<ReleaseRecord, 'number' | 'status' |
   readonly status: string;
   /** Whether this is the release that serves. */
   readonly isCurrent: boolean;
-  /** The snapshots from before its Jobs, for as long as its Release exists. */
+  /** Why it has failed. Like `snapshots`, it is known for as long as the Release exists. */
+  readonly failure?: string;
+  /** The snapshots from before its Jobs. */
   readonly snapshots?: ReleaseStatus['snapshots'];
 }
 
-/** The recorded releases, oldest first, and then those that have begun since and have no record. */
+/** The releases by their numbers, and then those that have none. */
 export async function listReleases(objects: ProjectObjects): Promise<ListedRelease[]> {
   const [records, releases = []] = await Promise.all([listRecords(objects), listReleaseObjects(objects)]);
   const { current, unrecorded } = mergeHistory(records, releases);
@@ -25,13 +27,10 @@ export async function listReleases(objects: ProjectObjects): Promise<ListedRelea
     const release = releases.find(({ metadata }) => metadata?.uid === id);
     // Prefer the author that the gateway wrote into the Release: any editor of the namespace can change the record's ConfigMap.
     const author = release?.spec.author?.username ?? facts.author;
-    return {
-      ...facts,
-      author,
-      name: release?.metadata?.name,
-      isCurrent: record === current,
-      snapshots: release?.status?.snapshots,
-    };
+    const { phase, failure, snapshots } = release?.status ?? {};
+    const status = phase === 'Cancelled' ? 'cancelled' : facts.status;
+    const name = release?.metadata?.name;
+    return { ...facts, author, status, name, isCurrent: record === current, failure, snapshots };
   });
   const others = unrecorded.map(({ metadata, spec, status }): ListedRelease => ({
     number: status?.number,
@@ -44,9 +43,10 @@ export async function listReleases(objects: ProjectObjects): Promise<ListedRelea
     digest: '',
     ...spec.git,
     isCurrent: false,
+    failure: status?.failure,
     snapshots: status?.snapshots,
   }));
-  return [...recorded, ...others];
+  return [...recorded, ...others].sort(compareReleaseNumbers);
 }
 
 /** The rows of `nestor compose releases`, with their heading. Scripts read the first four columns, and the images at the end. */

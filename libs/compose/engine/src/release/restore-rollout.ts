@@ -9,7 +9,7 @@ import { recordedDependencies } from '../control/lifecycle';
 import { namesByKind, servicesIn } from '../control/removal';
 import { hasData, haveSamePods, type Snapshot } from '../control/snapshot';
 import { type Startable } from '../control/start-services';
-import { canRoll, isStopped, keepOldestPods, startWorkload } from '../control/workload-control';
+import { canRoll, isStopped, keepOldestPods, startWorkload, withdrawJob } from '../control/workload-control';
 import { withRunningDigests } from '../state/image-facts';
 import {
   asJob,
@@ -54,6 +54,8 @@ export class RestoreRollout implements Rollout {
   /** The workloads that get new pods. */
   private readonly renewed: readonly Manifest[];
   private readonly changed: readonly Manifest[];
+  /** The Jobs that stay as they are, although the content has another version of them, or none. */
+  private readonly leftBehind: readonly Manifest[];
   private readonly dependencies: ReadonlyMap<Manifest, Startable['dependencies']>;
   /** The services that others depend on. */
   private readonly needed: ReadonlySet<string>;
@@ -70,6 +72,10 @@ export class RestoreRollout implements Rollout {
     this.existing = now.owned;
     this.manifests = content.manifests.filter(isMeant);
     this.present = now.manifests.filter(isMeant);
+    this.leftBehind = now.manifests.filter((one) => {
+      const wanted = findSame(content.manifests, one);
+      return !isMeant(one) && (wanted === undefined || !haveSamePods(one, wanted));
+    });
     this.workloads = this.manifests.filter((one) => isWorkload(one) && servicesIn(one).length > 0);
     this.dependencies = resolveDependencies(this.workloads, content.dependencies);
     this.needed = new Set([...this.dependencies.values()].flat().map(({ name }) => name));
@@ -165,6 +171,10 @@ export class RestoreRollout implements Rollout {
       existing,
       gone: [...this.removeFirst, ...this.removeLast],
     });
+  }
+
+  async prepare(): Promise<void> {
+    for (const job of this.leftBehind) await withdrawJob(this.session.objects, job);
   }
 
   async write(manifest: Manifest): Promise<void> {

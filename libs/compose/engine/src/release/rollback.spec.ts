@@ -1,9 +1,10 @@
 import { resources } from '#api';
 import { forbidden } from '#machinery';
-import { restart } from '../control/lifecycle';
+import { restart, start } from '../control/lifecycle';
 import { ServiceStarter } from '../control/start-services';
 import { Shop } from '../engine.fixture';
 import { createRecord, deleteRecords, listRecords, readRecord } from '../state/records';
+import { findProject } from '../state/session';
 import { listReleases } from './list-releases';
 import { rollback, type RollbackOptions } from './rollback';
 import { setVariable } from './set-variable';
@@ -93,6 +94,27 @@ it('returns by itself after a failure, runs no old Job for that, and goes back n
   expect(shop.api.get(resources.jobs, 'shop/migrate')?.spec?.template.spec?.containers[0]?.image).toBe('migrate:3');
   expect((await listReleases(shop.session().objects)).map(({ isCurrent }) => isCurrent)).toEqual([false, true, false]);
   expect(await shop.replacedBy(back)).toEqual([]);
+});
+
+it('runs no Job of a release that was rolled back on restart or start, until an up takes it up again', async () => {
+  const withJob = (image: string, web: string) =>
+    version(1, {
+      migrate: { image },
+      web: server(web, { depends_on: { migrate: { condition: 'service_completed_successfully' } } }),
+    });
+  const job = () => shop.api.get(resources.jobs, 'shop/migrate')!.metadata!.uid;
+  await shop.up(withJob('migrate:1', 'web:1'));
+  await expect(shop.up(withJob('migrate:2', 'missing'))).rejects.toThrow('Release 1 serves now');
+  const failed = job();
+  await start(shop.open(withJob('migrate:1', 'web:1'), {}, findProject), ['web'], {});
+  expect(shop.lines).toContain('Service migrate belongs to a release that was rolled back, and does not run again');
+  await expect(restart(shop.session(), ['migrate'], { deps: true })).rejects.toThrow('nestor compose up migrate');
+  expect(job()).toBe(failed);
+  await shop.up(withJob('migrate:2', 'web:2'));
+  const repeated = job();
+  await start(shop.session(), ['migrate'], {});
+  expect(new Set([failed, repeated, job()]).size).toBe(3);
+  expect(await history()).toEqual(['1 deployed up', '2 failed up', '3 deployed up']);
 });
 
 it('returns to what ran before, if that was deployed without a release, and leaves other services alone', async () => {

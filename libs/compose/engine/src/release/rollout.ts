@@ -29,8 +29,8 @@ export interface Rollout {
   readonly objects: readonly Manifest[];
   readonly services: readonly Startable[];
   readonly goal: Goal;
-  /** Deletes renewed anonymous volumes and unused Secrets, before any object is written. */
-  makeRoom?(): Promise<void>;
+  /** Called before any object is removed or written. It must be repeatable. */
+  prepare?(): Promise<void>;
   write(manifest: Manifest): Promise<void>;
   fillVolumes?(observer: Observer): Promise<void>;
   /** Rejects if the rollout has failed although its services are ready. */
@@ -96,7 +96,7 @@ class RolloutSteps {
 
   async removeFirst(): Promise<void> {
     await recordNodePaths(this.session, this.rollout.existing);
-    await this.rollout.makeRoom?.();
+    await this.rollout.prepare?.();
     await this.remove(this.rollout.removeFirst);
   }
 

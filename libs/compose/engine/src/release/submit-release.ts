@@ -23,8 +23,9 @@ import { Journal } from './journal';
 
 /** The advice after Ctrl-C, depending on whether the controller or this command carries the release out. */
 const afterInterruption = {
-  controller:
-    'A release that has begun goes on. Until it has ended, the same command follows it again. nestor compose releases shows its state, and nestor compose cancel ends it.',
+  /** @param name without it, `cancel` would also end the releases of colleagues */
+  controller: (name = 'NAME') =>
+    `A release that has begun goes on. Until it has ended, the same command follows it again. nestor compose releases shows its state, and nestor compose cancel ${name} ends it.`,
   command: 'Updated services keep running, and no release has them until you run the command again.',
 };
 
@@ -63,10 +64,10 @@ export class ReleaseFailure extends UserError {
 /** Resolves when the release has succeeded. Rejects with `ReleaseFailure` if it has ended otherwise. */
 export async function submitRelease(session: Session, submission: Submission): Promise<ReleaseOutcome> {
   const { onRelease, reporter } = session;
-  onRelease?.(afterInterruption[submission.releases === undefined ? 'command' : 'controller']);
+  onRelease?.(submission.releases === undefined ? afterInterruption.command : afterInterruption.controller());
   for (const line of submission.plan ?? []) reporter.say(reporter.escape(line));
   const release = submission.releases && (await findOrCreate(session, submission, submission.releases));
-  if (release === undefined) onRelease?.(afterInterruption.command);
+  onRelease?.(release === undefined ? afterInterruption.command : afterInterruption.controller(release.metadata?.name));
   const status = await (release === undefined ? carryOutHere(session, submission) : followRelease(session, release));
   const { phase = 'Failed', number, returnedTo, failedServices, snapshots } = status;
   const outcome = { phase, number, returnedTo, failedServices, snapshots };

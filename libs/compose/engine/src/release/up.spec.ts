@@ -72,6 +72,23 @@ it('removes the services of another file only with --remove-orphans', async () =
   expect(await shop.list('Deployment')).toEqual(['deployment/mail']);
 });
 
+it('refuses a domain that a service of another file has, unless it removes that service', async () => {
+  const site = { image: 'web', restart: 'always', 'x-nestor': { domain: 'www.example.com', port: 80 } };
+  await shop.up(file({ old: site }));
+  const renamed = { services: { site } };
+  await expect(shop.up(renamed, { file: 'other.yaml' })).rejects.toThrow('www.example.com belongs to the service old');
+  expect(await shop.list('Ingress')).toEqual(['ingress/old-domain']);
+  await shop.up(renamed, { file: 'other.yaml', removeOrphans: true });
+  expect(await shop.list('Ingress')).toEqual(['ingress/site-domain']);
+});
+
+it('warns that a renamed service does not get the anonymous volume of its former name', async () => {
+  await shop.up(file({ postgres: db }));
+  expect(shop.lines.filter((line) => line.includes('stays in the claim'))).toEqual([
+    expect.stringContaining('db:/cache'),
+  ]);
+});
+
 it('repairs the selector of a Service that somebody has edited', async () => {
   const selector = () => shop.api.get(resources.services, 'shop/web')!.spec!.selector;
   const wanted = selector();
@@ -89,7 +106,7 @@ it('deletes only the anonymous volume with --renew-anon-volumes', async () => {
 });
 
 it('warns that an anonymous volume has outlived down, and names -V', async () => {
-  const warning = /db:\/cache still has the data of an earlier container; up -V db/;
+  const warning = /db:\/cache still has the data of an earlier container; .* up -V db/;
   await shop.up(file({ web, db }));
   expect(shop.lines.join()).not.toMatch(warning);
   await shop.down(file({ web, db }));

@@ -12,8 +12,8 @@ import { selectPods } from '../state/service-state';
 
 /** Upstream's refusals that do not apply to the real pod: a controller creates it later, when the old pod has freed its quota. */
 const inconclusive = /exceeded quota|status unknown for quota|looking up service account|cannot create resource/;
-const quotaAdvice =
-  "ask for a larger quota, or lower the replicas, resources or volumes' sizes, as in volumes: { data: { x-nestor: { size: 500m } } }";
+const quotaAdvice = "ask for a larger quota, or lower the replicas, resources or volumes' sizes";
+const sizeExample = ', as in volumes: { data: { x-nestor: { size: 500m } } }';
 const roomAdvice = 'no service was changed. Make room with nestor compose stop SERVICE, or ask for a larger quota';
 
 export interface AdmissionFacts {
@@ -112,6 +112,7 @@ function checkQuota(
     const growth = amount(needed[name]) - amount(released[name]);
     if (growth <= 0n || amount(used) + growth <= amount(limit)) continue;
     const problem = `the quota ${quota.metadata?.name} allows ${name}=${limit}, of which ${used} is used`;
-    throw new QuotaError(`${problem}, and ${need} ${needed[name]}; ${advice}`);
+    const example = name.endsWith('requests.storage') ? sizeExample : '';
+    throw new QuotaError(`${problem}, and ${need} ${needed[name]}; ${advice}${example}`);
   }
 }

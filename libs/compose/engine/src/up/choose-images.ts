@@ -1,6 +1,8 @@
 // Decides which images `up` and `run` build, and which versions their pods get.
-import { objectId, type Plan } from '#compose';
+import { labelValue, objectId, type Plan, type Warn } from '#compose';
 import { type Pins, readLatestUploads, readPins, taggedName } from '#images/pins';
+import { servicesIn } from '../control/removal';
+import { isWithdrawn } from '../control/workload-control';
 import { asJob, hasPods, type LiveObject } from '../state/project-objects';
 import { imageIdsOf } from '../state/revisions';
 import { type LiveWorkload } from '../state/service-state';
@@ -18,7 +20,8 @@ export async function chooseImages(
   const { cluster, objects, reporter } = session;
   const running = new Map(existing.flatMap(imageIdsOf));
   const isRemoteRun = cluster.local === undefined && request.oneOff !== undefined;
-  const deployedPins = request.oneOff === undefined ? new Map() : findDeployedPins(plan, existing, request.oneOff);
+  const deployedPins =
+    request.oneOff === undefined ? new Map() : findDeployedPins(existing, request.oneOff, reporter.warn);
   const all = withGuests(plan.services);
   const keepsImages = isRemoteRun && request.build !== true;
   const kept = new Set(all.filter(({ name }) => keepsImages && running.has(name)).map((one) => one.build?.tags[0]));
@@ -45,13 +48,19 @@ export async function chooseImages(
   };
 }
 
-/** The versions that the services with `build` run. If they differ, the version of the service `preferred` counts. */
-function findDeployedPins(plan: Plan, existing: readonly LiveObject[], preferred: string): Pins {
+/** The versions that the services with `build` run. If they differ, the version of the service `preferred` counts, and a withdrawn Job's least. */
+function findDeployedPins(existing: readonly LiveObject[], preferred: string, warn: Warn): Pins {
   const built: LiveWorkload[] = existing.filter((one) => hasPods(one) && imageIdsOf(one).length > 0).map(asJob);
-  const pins = new Map(built.flatMap(({ spec }) => [...readPins(spec?.template)]));
-  const service = plan.services.find(({ name }) => name === preferred);
-  for (const [image, id] of readPins(service && findLive(existing, service)?.spec?.template))
-    if (pins.has(image)) pins.set(image, id);
+  const collectPins = (workloads: readonly LiveWorkload[]) =>
+    workloads.flatMap(({ spec }) => [...readPins(spec?.template)]);
+  const current = new Map(collectPins(built.filter((one) => !isWithdrawn(one))));
+  const pins = new Map([...collectPins(built), ...current]);
+  const live = existing.find((one) => hasPods(one) && servicesIn(one).includes(labelValue(preferred)));
+  if (live === undefined) return pins;
+  const own = collectPins([asJob(live)]).filter(([image]) => pins.has(image));
+  if (!isWithdrawn(live)) return new Map([...pins, ...own]);
+  if (own.some(([image]) => !current.has(image)))
+    warn(undefined, `the deployed image of ${preferred} is from a release that was rolled back`);
   return pins;
 }
 

@@ -23,7 +23,7 @@ export function reportKeptVolumes(services: readonly ServicePlan[], existing: re
     if (existing.some((one) => objectId(one) === objectId(workload))) continue;
     for (const [claim, volume] of volumesByClaim(objects)) {
       if (!filled.has(claim) || claim !== anonymousClaimName(volume)) continue;
-      const advice = `up -V ${volume.split(':')[0]} deletes that data, and takes the image's files`;
+      const advice = `if you want the image's files instead, up -V ${volume.split(':')[0]} deletes that data`;
       warn(undefined, `the anonymous volume ${volume} still has the data of an earlier container; ${advice}`);
     }
   }

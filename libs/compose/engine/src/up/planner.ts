@@ -11,7 +11,7 @@ import {
 } from '#compose';
 import { type Pins } from '#images/pins';
 import { type DeepReadonly, jsonEquals, UserError } from '#machinery';
-import { keepCertificates, selectBlocking } from '../control/handover';
+import { checkFreeDomains, keepCertificates, selectBlocking } from '../control/handover';
 import { ensureNamespace } from '../state/namespace';
 import { type LivePod } from '../state/pod-state';
 import { isClaim, isCurrent, isWorkload, type LiveObject, type ProjectObjects } from '../state/project-objects';
@@ -20,6 +20,7 @@ import { checkFreePorts } from '../state/target';
 import { checkAdmission, QuotaError } from './admission';
 import { type BuiltImages } from './build-images';
 import { Convergence } from './convergence';
+import { selectOrphans } from './gone-objects';
 import { reportVisiblePasswords, saltOf, withPrivateValues } from './private-values';
 import { type UpRequest, withoutDependencies, withoutNetworkObjects } from './up-flags';
 
@@ -103,6 +104,8 @@ export class Planner {
     const { objects, target, existing } = this.given;
     const manifests = [...plan.objects, ...plan.services.map(({ workload }) => workload)];
     if (jsonEquals(manifests, this.checked)) return;
+    if (this.given.request.oneOff === undefined)
+      checkFreeDomains(plan.objects, selectOrphans(this.given.project, existing, this.given.findGone(plan)));
     if (target.local !== undefined && target.isSimulated !== true) await checkFreePorts(objects, manifests);
     // Without the namespace, the cluster can check nothing.
     if (!target.hasNamespace && this.given.request.dryRun === true) return;

@@ -4,10 +4,10 @@ import { type Plan, type Project, type Target, type Warn } from '#compose';
 import { imageNamesOf, type Pins, readPins, uploadedImages } from '#images/pins';
 import { ignoring, UserError } from '#machinery';
 import { declaredDependencies } from '../control/lifecycle';
-import { formatServices, isDeclared, selectAnonymousVolumes } from '../control/removal';
+import { formatServices, selectAnonymousVolumes } from '../control/removal';
 import { readImageFacts } from '../state/image-facts';
 import { findNodePaths } from '../state/node-paths';
-import { Observer } from '../state/observer';
+import { Observer, ServiceFailure } from '../state/observer';
 import { type LivePod } from '../state/pod-state';
 import { isWorkload, type LiveObject, volumesByClaim } from '../state/project-objects';
 import { findReleaseObjects, listReleaseObjects, type LiveRelease } from '../state/release-objects';
@@ -19,7 +19,7 @@ import { chooseImages } from './choose-images';
 import { Convergence } from './convergence';
 import { reportKeptVolumes, VolumeCopier } from './copy-volumes';
 import { type FilesContent, type PlannedService } from './files-content';
-import { findGone } from './gone-objects';
+import { findGone, reportLeftVolumes, selectOrphans } from './gone-objects';
 import { findImageVolumes, type ImageVolumes } from './image-volumes';
 import {
   applyImageFacts,
@@ -102,9 +102,12 @@ export async function prepareUp(session: Session, given: Project, flags: UpReque
   for (const cronJob of request.oneOff === undefined && target.hasNamespace ? cronJobs : [])
     await objects.check(cronJob);
   const gone = goneFrom(plan);
-  const orphans = existing.filter((one) => isWorkload(one) && !isDeclared(one, project) && !gone.includes(one));
-  if (orphans.length > 0 && request.oneOff === undefined)
-    warn(undefined, `kept the services ${formatServices(orphans)} of other files; --remove-orphans removes them`);
+  if (request.oneOff === undefined) {
+    reportLeftVolumes(plan, existing, gone, warn);
+    const orphans = selectOrphans(project, existing, gone).filter(isWorkload);
+    if (orphans.length > 0)
+      warn(undefined, `kept the services ${formatServices(orphans)} of other files; --remove-orphans removes them`);
+  }
   // A scheduled service stays in this list only as the target of `run`, which needs its pod template.
   const services = plan.services
     .filter((one) => !scheduled.includes(one) || one.name === request.oneOff)
@@ -240,7 +243,12 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
   );
   const uploads = new Map([...latest, ...kept, ...chosen.pins]);
   const observer = new Observer(session, request.waitTimeout * 1000);
-  const read = await new ImageInspector({ objects, observer, warn, existing, uploads }).inspect(outdated, deployed);
+  const inspector = new ImageInspector({ objects, observer, warn, existing, uploads });
+  const read = await inspector.inspect(outdated, deployed).catch((error: unknown) => {
+    throw error instanceof ServiceFailure
+      ? new UserError(`${error.reportAfterReturn}\n\nNo service was changed.`)
+      : error;
+  });
   const facts = withDeployedDeclarations(asInFiles, read, deployed);
   observer.endWaiting();
   const fromImages = targetWith(facts);
