@@ -1,15 +1,19 @@
 // Counts the round trips of commands from a laptop, as the time that a slow line adds. `kubectl get pods` is the reference.
-// Needs root, kubectl and a static busybox.
+// The cluster is one server on a simulated machine. Needs root, nats-server, kubectl and a static busybox.
 //
 //   node test/bench/round-trips.bench.mjs [rounds]
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
-import { Cluster, report } from './cluster.mjs';
+import { report } from './cluster.mjs';
 import { SlowLine } from './slow-line.mjs';
+import { requireHelper } from './typescript.mjs';
+
+const { ServersLab } = requireHelper('../server/servers-lab.ts');
+const { Tunnels } = requireHelper('../server/failover/tunnels.ts');
 
 const rounds = Number(process.argv[2] ?? 3);
 const roundTripMs = 200;
@@ -18,7 +22,8 @@ const home = mkdtempSync(join(tmpdir(), 'nestor-bench-'));
 const kubeconfig = join(home, 'kubeconfig');
 // The laptop has no cluster of its own, so the commands can use only the API.
 const env = { ...process.env, HOME: home, NESTOR_HOME: join(home, '.nestor'), KUBECONFIG: kubeconfig };
-const cluster = new Cluster(['--runtime', 'native']);
+const lab = await ServersLab.create(1);
+const tunnels = await Tunnels.from(lab, 'host1');
 const line = new SlowLine();
 let version = 0;
 
@@ -28,8 +33,12 @@ function run(program, ...args) {
   return running;
 }
 
+function nestor(...args) {
+  return run(process.execPath, join(import.meta.dirname, '../../bin/nestor'), ...args, '--context', 'far');
+}
+
 function compose(...args) {
-  return run(process.execPath, join(import.meta.dirname, '../../bin/nestor'), 'compose', ...args, '--context', 'far');
+  return nestor('compose', ...args);
 }
 
 function changeAndUp() {
@@ -55,12 +64,13 @@ async function countRoundTrips(command) {
 }
 
 async function deploy() {
-  const config = parse(readFileSync(cluster.kubeconfig, 'utf8'));
-  config.clusters[0].cluster.server = await line.listen(cluster.server);
+  await lab.sh('host1', 'nestor team add shop');
+  const config = parse(await lab.sh('host1', 'nestor user add ann --role edit --namespace shop'));
+  config.clusters[0].cluster.server = await line.listen(`https://${await tunnels.to('127.0.0.1:6443')}`);
   config.contexts[0].name = 'far';
   writeFileSync(kubeconfig, JSON.stringify({ ...config, 'current-context': 'far' }), { mode: 0o600 });
   await run('sh', '-ec', 'mkdir bin; cp "$(command -v busybox)" bin; tar -cf root.tar bin');
-  await cluster.nestor('image', 'import', join(home, 'root.tar'), image);
+  await nestor('image', 'import', 'root.tar', image);
   const command = ['/bin/busybox', 'sh', '-c', 'echo started; exec /bin/busybox sleep 3600'];
   const server = { image, pull_policy: 'never', command, restart: 'always', stop_grace_period: '0s' };
   const web = { ...server, environment: ['VERSION'] };
@@ -70,7 +80,7 @@ async function deploy() {
 }
 
 try {
-  await cluster.ready();
+  await lab.init('host1', '--runtime native');
   await deploy();
   const reference = await countRoundTrips(() => run('kubectl', 'get', 'pods', '--namespace', 'shop'));
   process.stdout.write(`reference: kubectl get pods needs ${reference.toFixed(1)} round trips\n`);
@@ -84,6 +94,7 @@ try {
   }
 } finally {
   line.close();
-  await cluster.purge();
+  tunnels.close();
+  await lab.destroy();
   rmSync(home, { recursive: true });
 }
