@@ -161,7 +161,9 @@ class ReleaseRun {
     const last = records.at(-1);
     const isForced = content.type === 'files' && content.flags.forceRecreate === true;
     const isNewSuccess = status === 'deployed' && (isForced || last?.status !== 'deployed');
-    if (after.digest === last?.digest && last.id !== this.job.id && !isNewSuccess)
+    // A release that has stopped halfway has no record, so repairing it ends at the last record's digest too.
+    const hasChanged = digestWithData(after) !== this.journal.status.startDigest;
+    if (after.digest === last?.digest && last.id !== this.job.id && !isNewSuccess && !hasChanged)
       return { phase: 'Unchanged', number: null };
     const record = await this.record(records, after, status);
     return { phase: 'Deployed', number: record?.number ?? null };
