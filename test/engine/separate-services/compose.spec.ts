@@ -71,6 +71,16 @@ describe('docker-compose.yml', () => {
     expect(await inPod(version)).toContain('"gitVersion"');
   });
 
+  it('has a release controller, which carries out the up of a Compose project', async () => {
+    const command = ['node', '-e', 'setInterval(() => {}, 1000)'];
+    const idle = { image: 'nestor.local/node', command, restart: 'always', stop_grace_period: '0s' };
+    project.write('shop.yaml', JSON.stringify({ name: 'shop', services: { idle } }));
+    const compose = (...words: string[]) => project.nestor('compose', '-f', `${project.directory}/shop.yaml`, ...words);
+    await compose('up');
+    expect(await kubectl('get', 'releases', '-n', 'shop')).toMatch(/shop +1 +Deployed +up /);
+    await compose('down');
+  });
+
   it(
     'goes on when the leader of the store is killed',
     async () => expectToSurviveKill(await project.storeLeader()),
