@@ -73,7 +73,9 @@ export function groupProjects(
       ports: replicas.some(isRunning) ? publishedPorts(own.filter(isRunning), services.filter(isOwn)) : [],
       dependencies: annotations['compose.nestor.dev/depends-on']?.split(',') ?? [],
       // Only its files can change the variables of a scheduled service.
-      variables: lastRun ? new Map() : listVariables(labels[serviceLabel] ?? name, object.spec?.template),
+      variables: lastRun
+        ? new Map<string, string[]>()
+        : listVariables(labels[serviceLabel] ?? name, object.spec?.template),
       schedule,
       job: resource === 'jobs.batch' ? describeJob(object.status, state) : lastRun,
     };

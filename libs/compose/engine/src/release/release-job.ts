@@ -1,0 +1,82 @@
+// What the two halves of a release share: the deploy, and the recovery after a failure.
+import { digestOf } from '#compose';
+import { type ReleaseSpec } from '#compose/releases';
+import { errorMessage } from '#machinery';
+import { hasData, type Snapshot } from '../control/snapshot';
+import { serviceOf } from '../state/project-objects';
+import { readRecord, type RecordContent, type ReleaseRecord } from '../state/records';
+import { type ApiSession } from '../state/session';
+import { type Content } from './content';
+import { type Journal } from './journal';
+import { addRecord } from './record-release';
+
+export interface ReleaseJob {
+  /** The UID of the Release, or a random UUID if the command runs the release itself. */
+  readonly id: string;
+  readonly spec: Pick<ReleaseSpec, 'command' | 'git' | 'replaces' | 'cancel'>;
+  readonly author: string;
+  /** An error if the content could not be read. The release then fails with it. */
+  readonly content: Content | Error;
+  readonly journal: Journal;
+  /** Validates the release record that an automatic rollback is about to apply. Throws if it exceeds the controller's size limits. */
+  readonly checkRecord?: (content: RecordContent) => void;
+  /** Whether an error only holds the release up. `carryOut` then rejects with it, and a later call goes on. */
+  readonly isTemporary: (error: unknown) => boolean;
+}
+
+/** Writes the record of one release. */
+export class ReleaseRecorder {
+  constructor(
+    private readonly session: ApiSession,
+    private readonly job: ReleaseJob,
+  ) {}
+
+  /** A release that cannot be recorded is only a warning, because its services run. */
+  async record(records: readonly ReleaseRecord[], snapshot: Snapshot, status: ReleaseRecord['status']) {
+    const { id, author, spec } = this.job;
+    const { objects, reporter } = this.session;
+    const git = spec.git && { commit: spec.git.commit, subject: spec.git.subject, isDirty: spec.git.isDirty };
+    const record = await this.warnOnFailure('cannot record the release, so no rollback can return to it', async () => {
+      const dependencies = await this.findDependencies(records);
+      return addRecord(objects, records, snapshot, {
+        id,
+        number: this.job.journal.status.number,
+        status,
+        author,
+        command: spec.command,
+        ...git,
+        dependencies,
+      });
+    });
+    if (record !== undefined)
+      reporter.say(`Release ${record.number} ${spec.cancel === undefined ? status : 'cancelled'}`);
+    return record;
+  }
+
+  /** The services' `depends_on`. A change of one variable has no Compose files, so it takes them from the last deployed release. */
+  async findDependencies(records: readonly ReleaseRecord[]): Promise<RecordContent['dependencies']> {
+    const { content } = this.job;
+    if (!(content instanceof Error) && content.type !== 'variable') return content.dependencies;
+    const last = records.findLast(({ status, id }) => status === 'deployed' && id !== this.job.id);
+    return last === undefined ? {} : (await readRecord(this.session.objects, last)).dependencies;
+  }
+
+  async warnOnFailure<T>(problem: string, work: () => Promise<T>): Promise<T | undefined> {
+    try {
+      return await work();
+    } catch (error) {
+      if (this.job.isTemporary(error)) throw error;
+      this.session.reporter.warn(undefined, `${problem}: ${errorMessage(error)}`);
+      return undefined;
+    }
+  }
+}
+
+/** Declared configs and secrets are overwritten under their names, which changes no workload. */
+export function digestWithData({ digest, owned, manifests }: Snapshot): string {
+  const used = manifests
+    .filter((one) => hasData(one) && serviceOf(one) === undefined)
+    .map(({ metadata }) => metadata.name);
+  const data = owned.filter((one) => hasData(one) && used.includes(one.metadata?.name ?? ''));
+  return digestOf([digest, data.map(({ metadata }) => metadata?.resourceVersion)]);
+}
