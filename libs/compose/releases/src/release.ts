@@ -3,11 +3,12 @@ import { type DeepReadonly, type KubernetesObject } from '#machinery';
 
 export const releaseControllerName = 'release-controller';
 
-/** The annotations of a project's workloads that gateways read too. The engine describes them where it writes them. */
+/** The annotations of a project's workloads that the servers read too. The engine describes them where it writes them. */
 export const workloadAnnotations = {
   digest: 'compose.nestor.dev/digest',
   imageFacts: 'compose.nestor.dev/image-facts',
   startedBy: 'compose.nestor.dev/started-by',
+  withdrawn: 'compose.nestor.dev/withdrawn',
 } as const;
 
 /** The user who created a Release, as the gateway authenticated them. */
@@ -39,8 +40,8 @@ export interface ReleaseSpec {
   readonly git?: GitState;
   /** Ends the project's earlier releases, instead of waiting for them. */
   readonly replaces?: boolean;
-  /** Ends the release. With `return`, the last release that worked runs again; with `keep`, the services stay as they are. */
-  readonly cancel?: 'return' | 'keep';
+  /** Ends the release. With `return`, the last release that worked runs again; with `keep`, the services stay as they are. `down` is like `keep`, before the project is removed. */
+  readonly cancel?: 'return' | 'keep' | 'down';
   /** The gateway sets these two. `submittedAt` has milliseconds, and orders the releases of a project. */
   readonly author?: ReleaseAuthor;
   readonly submittedAt?: string;
@@ -83,7 +84,7 @@ export interface RolloutProgress {
 
 export interface ReleaseStatus {
   readonly phase?: ReleasePhase;
-  /** As in `nestor compose releases`. Absent until the release starts, and if it ends without a record. */
+  /** As in `nestor compose releases`. Absent until the release starts, and if it ends without having changed a service. */
   readonly number?: number;
   /** While it waits, the release and author ahead of it. After a failure, which release serves now. */
   readonly message?: string;

@@ -1,4 +1,4 @@
-import { isDerived, toManifest } from './object-rules';
+import { isDerived, reasonToSkip, toManifest } from './object-rules';
 
 it.each(['core/services', 'core/endpoints', 'discovery.k8s.io/endpointslices'])(
   "leaves out only the API server's own %s",
@@ -19,4 +19,23 @@ it("gives a copy of a team's namespace neither its public ports nor its domains"
   expect([service, namespace].map((saved) => toManifest(saved, 'shop'))).toEqual([service.object, namespace.object]);
   expect(toManifest(service, 'copy')).toHaveProperty('spec', { type: 'ClusterIP', ports: spec.ports });
   expect(toManifest(namespace, 'copy').metadata?.annotations).toEqual({});
+});
+
+it.each([
+  ['Running', {}, true],
+  ['Deployed', {}, false],
+  ['Failed', { 'compose.nestor.dev/withdrawn': 'true' }, true],
+])('skips the running Job of a release in the phase %s, with the annotations %j: %s', (phase, more, isSkipped) => {
+  const release = { resource: 'compose.nestor.dev/releases', object: { metadata: { uid: 'r' }, status: { phase } } };
+  const annotations = { 'compose.nestor.dev/started-by': 'r', ...more };
+  const job = { resource: 'batch/jobs', object: { metadata: { annotations } } };
+  expect(reasonToSkip(job, false, [release, job]) !== undefined).toBe(isSkipped);
+});
+
+it.each([
+  [{ persistentVolumeClaimName: 'data' }, true],
+  [{ volumeSnapshotContentName: 'imported' }, false],
+])('skips a VolumeSnapshot with the source %j: %s', (source, isSkipped) => {
+  const snapshot = { resource: 'snapshot.storage.k8s.io/volumesnapshots', object: { metadata: {}, spec: { source } } };
+  expect(reasonToSkip(snapshot, false, []) !== undefined).toBe(isSkipped);
 });

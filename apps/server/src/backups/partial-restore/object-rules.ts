@@ -9,10 +9,12 @@ import {
   type Service,
   type ServiceAccount,
 } from '#api';
+import { isFinished, type Release, workloadAnnotations } from '#compose/releases';
 import { controllerOf, isConditionTrue, type KubernetesObject } from '#machinery';
 import { announcerOf } from '#network';
 import { isTeamPolicy, teamNames } from '#teams';
 import { volumeAnnotations } from '#volumes';
+import { type VolumeSnapshot } from '#volumes/replicated';
 import { type SavedObject } from './backup-contents';
 
 export const CLAIMS = 'core/persistentvolumeclaims';
@@ -20,6 +22,7 @@ export const NAMESPACES = 'core/namespaces';
 export const QUOTAS = 'core/resourcequotas';
 export const ROLE_BINDINGS = 'rbac.authorization.k8s.io/rolebindings';
 export const UPLOADED_IMAGES = 'images.nestor.dev/uploadedimages';
+const RELEASES = 'compose.nestor.dev/releases';
 const POLICIES = 'networking.k8s.io/networkpolicies';
 
 /** On a team's quota that is higher than the saved one until the restore ends: the raised limits. */
@@ -61,7 +64,7 @@ export function isDerived({ resource, object }: SavedObject): boolean {
   if (resource === 'core/endpoints') return 'endpoints.kubernetes.io/managed-by' in labels;
   if (resource === 'core/configmaps') return name === 'kube-root-ca.crt';
   // A restored Release would run again. The ConfigMap and the Secret that record a release are restored.
-  if (resource === 'compose.nestor.dev/releases') return true;
+  if (resource === RELEASES) return true;
   if (resource === 'core/secrets')
     return object.metadata?.ownerReferences?.[0]?.apiVersion.startsWith('compose.nestor.dev/') === true;
   return ['core/events', 'events.k8s.io/events', 'coordination.k8s.io/leases'].includes(resource);
@@ -82,8 +85,15 @@ export function isPlaceholder(existing: KubernetesObject, { resource, object }: 
   return isNewDefault && !hasSettings(existing) && hasSettings(object);
 }
 
-/** @param isCopy whether the object goes to another namespace */
-export function reasonToSkip({ resource, object }: SavedObject, isCopy: boolean): string | undefined {
+/**
+ * @param isCopy whether the object goes to another namespace
+ * @param all the objects of the backup
+ */
+export function reasonToSkip(
+  { resource, object }: SavedObject,
+  isCopy: boolean,
+  all: readonly SavedObject[],
+): string | undefined {
   // A deleted claim stays in use, and has current data, for as long as its pod runs.
   if (object.metadata?.deletionTimestamp !== undefined && ![CLAIMS, NAMESPACES].includes(resource))
     return 'it was being deleted';
@@ -91,12 +101,30 @@ export function reasonToSkip({ resource, object }: SavedObject, isCopy: boolean)
     (resource === 'core/pods' && ['Succeeded', 'Failed'].includes((object as Pod).status?.phase ?? '')) ||
     (resource === 'batch/jobs' && ['Complete', 'Failed'].some((type) => isConditionTrue((object as Job).status, type)));
   if (hasFinished) return 'it has finished, and would run again';
+  if (resource === 'batch/jobs' && isOfUnfinishedRelease(object, all))
+    return 'its release had not succeeded, and it would run again; check the data, and then run nestor compose up';
+  const isSnapshotOfClaim =
+    resource === 'snapshot.storage.k8s.io/volumesnapshots' &&
+    (object as VolumeSnapshot).spec.source.persistentVolumeClaimName !== undefined;
+  if (isSnapshotOfClaim) return 'the backup lacks its data, so it would become a snapshot of the restored claim';
   if (!isCopy) return undefined;
   if (resource === 'networking.k8s.io/ingresses' || resource.startsWith('gateway.networking.k8s.io/'))
     return 'the copy could get the traffic of the original';
   if (resource === 'core/secrets' && (object as Secret).type === 'helm.sh/release.v1')
     return 'Helm would change the original through this release';
   return undefined;
+}
+
+/** Whether a Compose release that was under way, or that was rolled back, has started the Job. */
+function isOfUnfinishedRelease(
+  { metadata: { annotations = {} } = {} }: KubernetesObject,
+  all: readonly SavedObject[],
+): boolean {
+  if (annotations[workloadAnnotations.withdrawn] !== undefined) return true;
+  const uid = annotations[workloadAnnotations.startedBy];
+  return all.some(
+    ({ resource, object }) => resource === RELEASES && object.metadata?.uid === uid && !isFinished(object as Release),
+  );
 }
 
 /**

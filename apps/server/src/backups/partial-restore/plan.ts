@@ -78,7 +78,7 @@ export async function planObjects(
     const note =
       'node' in part && step.existing === undefined
         ? 'it has been deleted since; --claim restores it'
-        : reasonToSkip(saved, namespace !== saved.object.metadata?.namespace);
+        : reasonToSkip(saved, namespace !== saved.object.metadata?.namespace, contents.objects);
     if (note !== undefined) steps.push({ ...step, action: 'skip', note });
     else if (objects === undefined && saved.resource !== UPLOADED_IMAGES)
       steps.push({
