@@ -19,6 +19,7 @@ import { applyMigration } from './migrate/apply';
 import { collectMigration, type MigrateOptions } from './migrate/collect';
 import { planMigration } from './migrate/plan';
 import { planPromote } from './promote/plan';
+import { collectRollback } from './rollback/collect';
 import { planRollback } from './rollback/plan';
 import { applyMove, collectGroup, readVolume, waitForStandbys } from './volume-move';
 
@@ -62,7 +63,7 @@ export class VolumeOperations {
   rollBack(claim: string, snapshot: string, options: PlanFlags): Promise<void> {
     return asAdministrator(this.cluster, (client) =>
       runPlan(this.dialog, options, {
-        collect: () => collectGroup(client, parseClaim(claim, 'default')),
+        collect: () => collectRollback(client, parseClaim(claim, 'default')),
         plan: (facts) => planRollback(facts, snapshot),
         apply: async (plan, facts) => {
           await applyMove(client, facts, plan);

@@ -1,6 +1,5 @@
-import { type GroupFacts } from '../volume-move';
 import { groupFacts, snapshotOfAge } from '../volume-move.fixture';
-import { planRollback } from './plan';
+import { planRollback, type RollbackFacts } from './plan';
 
 const [early, late] = [snapshotOfAge(7_200), snapshotOfAge(1_800)];
 const history = { history: [early, late] };
@@ -11,7 +10,7 @@ const withPod = (hasController: boolean) => ({
   pods: [{ name: 'db-0', hasController }],
 });
 
-it.each<[string, GroupFacts, string, object]>([
+it.each<[string, RollbackFacts, string, object]>([
   [
     'stays on the primary',
     groupFacts('ab', { b: named, a: named }),
@@ -19,6 +18,7 @@ it.each<[string, GroupFacts, string, object]>([
     { move: { to: 'a', snapshots: { data: late } } },
   ],
   ['keeps the present state', groupFacts('a', { a: named }), 'saved', says('before-rollback-2')],
+  ['warns of a release', { ...withPod(true), runningReleases: ['release 3'] }, 'saved', says('release 3 is under way')],
   ['finds a snapshot by its age', groupFacts('a', { a: history }), '1h', { move: { snapshots: { data: early } } }],
   ['moves to the node with a kept snapshot', groupFacts('ab', { b: { kept: [late] } }), late, { move: { to: 'b' } }],
   ['works without the primary', groupFacts('b', { b: { kept: [late] } }), late, { move: { to: 'b', isForced: true } }],

@@ -1,4 +1,4 @@
-import { durationMs, formatTime, parseKey } from '#machinery';
+import { durationMs, formatTime, parseKey, terminalText } from '#machinery';
 import { type Refusal, refuse } from '#plans';
 import {
   hasIntactCopy,
@@ -10,6 +10,11 @@ import {
   volumeArgument,
 } from '#volumes/replicated';
 import { type GroupFacts, identifyGroup, type MovePlan } from '../volume-move';
+
+export interface RollbackFacts extends GroupFacts {
+  /** The Compose releases that run in the claim's namespace, as text. */
+  readonly runningReleases?: readonly string[];
+}
 
 export interface RollbackPlan extends MovePlan {
   readonly kind: 'rollback';
@@ -33,10 +38,10 @@ export function findSnapshot(
 
 /** Plans the return of a volume to a snapshot, and of the others that its pod uses to the same moment. It deletes no data. */
 export function planRollback(
-  facts: GroupFacts,
+  facts: RollbackFacts,
   nameOrAge: string,
 ): RollbackPlan | Refusal<'no-snapshot' | 'unreachable' | 'bare-pod' | 'busy'> {
-  const { volume, group, pods, isReady, now } = facts;
+  const { volume, group, pods, isReady, now, runningReleases = [] } = facts;
   const { primary, claim } = volume.spec;
   const wanted = findSnapshot(volume, nameOrAge, now);
   if (wanted.kind === 'refusal') return wanted;
@@ -84,9 +89,13 @@ export function planRollback(
     ...(others.length > 0
       ? [`Warning: they also use ${claimsOf(others)}, which has no snapshot of that moment, and stays as it is.`]
       : []),
+    ...runningReleases.map(
+      (release) =>
+        `Warning: ${terminalText(release)} is under way. A migration of it would go on, and lose what it has written so far.`,
+    ),
   ];
   const move = { to, snapshots, ...(isForced && { isForced }) };
-  const reliesOn = { move, group: identifyGroup(group) };
+  const reliesOn = { move, group: identifyGroup(group), runningReleases };
   return { kind: 'rollback', move, lines, reliesOn, question: 'Roll back?', asksScripts: true };
 }
 
