@@ -1,5 +1,5 @@
 /** The rules about volumes and claims that several components share. All functions are pure; see README.md. */
-export { volumeAnnotations } from './src/annotations';
+export { adoptedAnnotation, volumeAnnotations } from './src/annotations';
 export { attachmentName, isAttachmentOf, uniqueVolumeName } from './src/attachments';
 export { referenceTo, volumeBoundTo } from './src/bind-volume';
 export { areWritersStopped, type ClaimDiskState } from './src/local-path';

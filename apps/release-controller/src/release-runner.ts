@@ -59,12 +59,12 @@ export class ReleaseRunner {
     this.tasks.set(uid, { namespace, cancel, abort, ended });
   }
 
-  /** Ends a release at whatever step it is. */
+  /** Ends a release at whatever step it is. If it has started, it keeps its number, and so stays listed. */
   async end(cached: Stored<Release>, phase: ReleasePhase, message: string): Promise<void> {
     await this.stop(cached.metadata.uid);
     const release = await this.readUnfinished(cached);
     if (release === undefined) return;
-    await this.writeStatus(release, { phase, message, number: null, finishedAt: formatTime(this.clock.now()) });
+    await this.writeStatus(release, { phase, message, finishedAt: formatTime(this.clock.now()) });
     await this.deleteContent(release);
   }
 

@@ -14,3 +14,6 @@ export const volumeAnnotations = {
   /** On a volume of Nestor's provisioners: its claim belongs to a pod, so its data is not retained. */
   ephemeral: 'volumes.nestor.dev/ephemeral',
 } as const;
+
+/** On a claim that `nestor volume undelete` or `adopt` has created. It lacks the labels of the deleted claim, so a Compose project may take it. */
+export const adoptedAnnotation = 'volumes.nestor.dev/adopted';

@@ -101,9 +101,10 @@ describe('releases on a server', () => {
     ]);
     expect(await lab.compose('ann', 'cancel')).toMatch(/Service migrate stopped[^]*Release 2 serves now/);
     expect(await successor.exitCode).toBe(1);
-    expect((await listReleases()).slice(-2)).toMatchObject([
+    expect((await listReleases()).slice(-3)).toMatchObject([
       { number: 4, status: 'failed', failure: expect.stringContaining('bob has been removed') },
-      { status: 'cancelled' },
+      { number: 5, status: 'replaced' },
+      { number: 6, status: 'cancelled' },
     ]);
     expect(await lab.compose('ann', 'restart')).toContain('migrate belongs to a release that was rolled back');
     expect(await inDb('cat /data/log')).toBe('one\ntwo\nthree\n');

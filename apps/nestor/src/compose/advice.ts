@@ -18,10 +18,11 @@ export function completeAdvice(message: string, options: ClusterOptions): string
 
 let interruptionAdvice: string | undefined;
 
-/** Prints `advice` if a signal ends the command. It replaces the advice of an earlier call. */
-export function adviseOnInterruption(advice: string, options: ClusterOptions): void {
+/** Prints `advice` if a signal ends the command. It replaces the advice of an earlier call, and undefined withdraws it. */
+export function adviseOnInterruption(advice: string | undefined, options: ClusterOptions): void {
   if (interruptionAdvice === undefined) process.once('SIGINT', reportInterruption).once('SIGTERM', reportInterruption);
-  interruptionAdvice = completeAdvice(advice, options);
+  if (advice === undefined) process.off('SIGINT', reportInterruption).off('SIGTERM', reportInterruption);
+  interruptionAdvice = advice && completeAdvice(advice, options);
 }
 
 function reportInterruption(signal: NodeJS.Signals): void {

@@ -45,6 +45,8 @@ export async function withCluster<T>(options: ClusterOptions, use: (cluster: Clu
   } catch (error) {
     if (directory !== undefined && hasReason(error, 'ServiceUnavailable'))
       throw new UserError(`the cluster at ${access.server} does not respond; see ${commandFor(directory, 'status')}`);
+    if (hasReason(error, 'Unauthorized'))
+      throw new UserError('the cluster does not accept your credentials: they have expired, or your user was removed');
     if (hasReason(error, 'Forbidden') && /cannot \w+ resource/.test(errorMessage(error)))
       throw new UserError(adviseOnRole(errorMessage(error), options, access.namespace));
     if (error instanceof UserError) error.message = completeAdvice(error.message, options);
@@ -64,7 +66,7 @@ export function withSession<T>(
     const isShared = cluster.local?.isServer !== false;
     const names = files && isShared ? await Promise.all(files.map(nameInRepository)) : files;
     const objects = new ProjectObjects(cluster.client, systemClock, name, namespaceOf(name, options), names, files);
-    const onRelease = (advice: string): void => adviseOnInterruption(advice, options);
+    const onRelease = (advice: string | undefined): void => adviseOnInterruption(advice, options);
     return use({
       cluster,
       objects,

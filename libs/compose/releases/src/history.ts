@@ -34,17 +34,17 @@ export function mergeHistory<Outcome extends RecordedOutcome, Live extends DeepR
   // If a release stopped halfway without a record, some services run its version, so no release is current.
   const lastEnded = since.findLast((one) => isFinished(one) && one.status?.rollout !== undefined)?.status;
   const isMixed = lastEnded?.number !== undefined || ['Replaced', 'Interrupted'].includes(lastEnded?.phase ?? '');
-  // The release of a removed user has changed services, but could not write its record.
-  const failedEarlier = releases.filter(
+  // These have changed services, but left no record. A failed one had an author who was removed.
+  const endedHalfway = releases.filter(
     (one) =>
       !isRecorded(one) &&
       !since.includes(one) &&
-      one.status?.phase === 'Failed' &&
+      ['Failed', 'Replaced', 'Interrupted'].includes(one.status?.phase ?? '') &&
       isBetweenRecords(one.status.number, records),
   );
   return {
     current: isMixed ? undefined : findCurrent(records),
-    unrecorded: [...failedEarlier, ...since.filter(({ status }) => status?.phase !== 'Unchanged')],
+    unrecorded: [...endedHalfway, ...since.filter(({ status }) => status?.phase !== 'Unchanged')],
   };
 }
 

@@ -54,7 +54,7 @@ const spec = openObject(
     images: text(65_536),
     git,
     replaces: { type: 'boolean' },
-    cancel: { type: 'string', enum: ['return', 'keep'] },
+    cancel: { type: 'string', enum: ['return', 'keep', 'down'] },
   },
   'project',
   'command',

@@ -1,5 +1,5 @@
 import { resources } from '#api';
-import { directoryLabel, labelValue, projectLabel } from '#compose';
+import { directoryLabel, labelValue, objectId, projectLabel } from '#compose';
 import { describeRelease } from '#compose/releases';
 import { ignoring, UserError } from '#machinery';
 import { type Deletion, type Plan, type PlanFlags, runPlan } from '#plans';
@@ -85,7 +85,7 @@ function hasServers({ cluster }: Session): boolean {
 async function cancelReleases({ objects, reporter }: Session, unfinished: readonly LiveRelease[]): Promise<void> {
   for (const release of unfinished.toReversed()) {
     reporter.say(reporter.escape(`Cancelling ${describeRelease(release)}`));
-    await requestCancel(objects, release, 'keep');
+    await requestCancel(objects, release, 'down');
   }
   await objects.waitUntil(`release/${unfinished[0]?.metadata?.name}`, 'cancelled', async () =>
     (await listUnfinishedReleases(objects)).every(({ spec }) => spec.cancel === undefined),
@@ -225,7 +225,7 @@ async function removeOrKeepClaims(
   };
   if (named.length === 0)
     reportKept(
-      owned.filter((claim) => isClaim(claim) && !selected.includes(claim)),
+      owned.filter((claim) => isClaim(claim) && !selected.some((one) => objectId(one) === objectId(claim))),
       `, which are external, stand for directories, or are not mounted by these services; kubectl -n ${objects.namespace} delete pvc NAME deletes one`,
     );
   if (!deletesVolumes) return reportKept(selected, '; down --volumes deletes them');

@@ -2,19 +2,20 @@
 import { randomUUID } from 'node:crypto';
 import { type Deployment, type DeploymentSpec, type Job, type JobSpec, type PodSpec, resources } from '#api';
 import { type Manifest, roleLabel } from '#compose';
+import { workloadAnnotations } from '#compose/releases';
 import { ignoring, isConditionTrue, jsonEquals } from '#machinery';
 import { deadlineGraceAnnotation, isPodTerminal, signalAnnotation } from '#pods';
 import { splitByService } from '../state/pod-members';
 import { type LivePod, podStateOf } from '../state/pod-state';
 import { type LiveObject, type ProjectObjects, shownName } from '../state/project-objects';
-import { pinImages } from '../state/revisions';
+import { pinImages, syncedAnnotation } from '../state/revisions';
 import { type LiveWorkload, selectPods } from '../state/service-state';
 
 /** On a stopped workload: the replicas that a Deployment had. In the node selector of a stopped DaemonSet, it matches no node. */
 const stoppedKey = 'compose.nestor.dev/stopped';
 
 /** On a Job: see `withdrawJob`. */
-const withdrawnKey = 'compose.nestor.dev/withdrawn';
+const withdrawnKey = workloadAnnotations.withdrawn;
 
 export interface StopOptions {
   /** Seconds until SIGKILL. Default: `stop_grace_period`. */
@@ -220,6 +221,7 @@ export function toStartedManifest(live: LiveObject): Manifest {
   const pod: Partial<PodSpec> = spec.template?.spec ?? {};
   delete annotations['deployment.kubernetes.io/revision'];
   delete annotations[withdrawnKey];
+  delete annotations[syncedAnnotation];
   if (replicas) spec.replicas = Number(replicas);
   delete spec.paused;
   delete spec.suspend;

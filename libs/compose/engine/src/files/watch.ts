@@ -4,6 +4,7 @@ import { execInPod } from '#client/streams';
 import {
   ComposeError,
   digestOf,
+  labelValue,
   isWithin,
   positionOf,
   type Project,
@@ -16,6 +17,9 @@ import { holdHostMutex } from '#process';
 import { commandOf, exitCodeOf } from '../attach/exec';
 import { type LivePod } from '../state/pod-state';
 import { listRunningPods } from '../state/replicas';
+import { servicesIn } from '../control/removal';
+import { isWorkload } from '../state/project-objects';
+import { syncedAnnotation } from '../state/revisions';
 import { type Session } from '../state/session';
 import { up, type UpSummary } from '../release/up';
 import { ContainerFiles } from './container-files';
@@ -51,6 +55,8 @@ interface SyncedContainer {
   readonly user: Owner;
   /** The paths that the container still lacks. */
   readonly pending: Set<string>;
+  /** Whether its workload has `syncedAnnotation`. */
+  isMarked?: boolean;
 }
 
 /** The selected services that have rules under `develop.watch`. Throws if there are none, or if a rule is invalid. */
@@ -220,12 +226,25 @@ class ServiceWatcher {
     for (const container of current.values()) {
       // Writing to a bind mount would change the user's own files.
       const paths = [...container.pending].filter((path) => this.mountTypeAt(path) !== 'bind').sort();
+      if (paths.some((path) => this.mountTypeAt(path) === undefined)) await this.markSynced(container);
       const failed: string[] = [];
       await this.writeOrSplit(container, paths, failed);
       const count = paths.length - failed.length;
       if (count > 0) this.session.reporter.say(`Synced ${countOf(count, 'change')} to service "${this.name}"`);
       container.pending.clear();
     }
+  }
+
+  /** On a shared cluster, a release must run exactly its images. So the next `up` or `rollback` replaces these containers. */
+  private async markSynced(container: SyncedContainer): Promise<void> {
+    const { cluster, objects } = this.session;
+    if (cluster.local?.isServer === false || container.isMarked) return;
+    const own = (await objects.owned()).filter(
+      (one) => isWorkload(one) && servicesIn(one).includes(labelValue(this.name)),
+    );
+    for (const workload of own)
+      await objects.patch(workload, { metadata: { annotations: { [syncedAnnotation]: 'true' } } });
+    container.isMarked = true;
   }
 
   /** Halves a batch that fails, so that one path holds up no other. Rejects only if the container cannot be reached. */

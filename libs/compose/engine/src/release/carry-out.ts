@@ -4,8 +4,11 @@ import { ApiError, formatTime, UserError } from '#machinery';
 import { type Snapshot, takeSnapshot } from '../control/snapshot';
 import { isRunningJob } from '../control/workload-control';
 import { hasPods, serviceOf } from '../state/project-objects';
+import { podStateOf } from '../state/pod-state';
 import { listRecords, type ReleaseRecord } from '../state/records';
 import { listReleaseObjects, type LiveRelease } from '../state/release-objects';
+import { hasStamp } from '../state/revisions';
+import { selectPods } from '../state/service-state';
 import { type ApiSession } from '../state/session';
 import { type Content } from './content';
 import { openVariableRollout } from './edit-variable';
@@ -14,7 +17,7 @@ import { type Journal, type StatusChange } from './journal';
 import { addRecord, judge, nextNumber, OverwrittenError } from './record-release';
 import { RestoreRollout } from './restore-rollout';
 import { type Rollout, runRollout } from './rollout';
-import { pruneVolumeSnapshots, selectReplicatedClaims, takeVolumeSnapshots } from './volume-snapshots';
+import { pruneVolumeSnapshots, findReplicatedClaims, takeVolumeSnapshots } from './volume-snapshots';
 import { ReleaseRecovery } from './recovery';
 import { digestWithData, type ReleaseJob, ReleaseRecorder } from './release-job';
 
@@ -61,7 +64,7 @@ class ReleaseRun {
     const { content } = job;
     if (content instanceof Error) throw content;
     const { rollout: progress, number } = journal.status;
-    const claims = content.flags.snapshot === false ? [] : selectReplicatedClaims(now.owned);
+    const claims = content.flags.snapshot === false ? [] : await findReplicatedClaims(session, now.owned);
     const takeSnapshots = async (): Promise<void> => {
       const snapshots = await takeVolumeSnapshots(objects, claims, `${number}-${job.id.slice(0, 5)}`);
       for (const { claim, snapshot } of snapshots) session.reporter.say(`Volume ${claim} has the snapshot ${snapshot}`);
@@ -129,6 +132,7 @@ class ReleaseRun {
   private async recordSuccess(content: Content): Promise<StatusChange> {
     const { objects } = this.session;
     const [after, records] = await Promise.all([takeSnapshot(objects), listRecords(objects)]);
+    this.reportRestarts(after);
     const status = judge(objects, after);
     const last = records.at(-1);
     const isForced = content.type === 'files' && content.flags.forceRecreate === true;
@@ -139,6 +143,20 @@ class ReleaseRun {
       return { phase: 'Unchanged', number: null };
     const record = await this.recorder.record(records, after, status);
     return { phase: 'Deployed', number: record?.number ?? null };
+  }
+
+  /** A service without a health check counts as running between its crashes. */
+  private reportRestarts({ owned, pods }: Snapshot): void {
+    const { objects, reporter } = this.session;
+    const startedAt = this.journal.status.rollout?.startedAt ?? '';
+    for (const workload of owned.filter((one) => hasStamp(one, this.job.id) && one.kind !== 'Job')) {
+      const newPods = selectPods(workload, pods).filter(
+        ({ metadata }) => (metadata?.creationTimestamp ?? '') >= startedAt,
+      );
+      const name = serviceOf(workload);
+      if (newPods.some((pod) => podStateOf(pod, objects.clock.now()).restarts > 0))
+        reporter.warn(undefined, `${name} has exited and restarted during the release; check it with nestor why`);
+    }
   }
 
   private end(change: StatusChange): Promise<void> {

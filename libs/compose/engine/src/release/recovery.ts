@@ -59,6 +59,7 @@ export class ReleaseRecovery {
       if (this.job.isTemporary(error)) throw error;
       return `The services stay as they are, because the release cannot be rolled back: ${describeError(error)}`;
     });
+    if (this.job.spec.cancel === 'down') return 'Somebody is removing the project with nestor compose down.';
     return [outcome, ...this.describeSnapshots()].join('\n');
   }
 
@@ -216,6 +217,7 @@ export class ReleaseRecovery {
     return [
       'The volumes keep what the Jobs have written. Only if that has harmed the data: this brings back the data from before the release, and takes all later writes out of use:',
       ...snapshots.map(({ claim, snapshot }) => `  nestor volume rollback ${formatKey(namespace, claim)} ${snapshot}`),
+      ...(this.job.spec.replaces === true ? [afterReplacement] : []),
     ];
   }
 }
@@ -228,6 +230,8 @@ function withUntouchedServices(recorded: readonly Manifest[], now: Snapshot, tou
   return [...recorded.filter((one) => !isUntouched(one)), ...now.manifests.filter(isUntouched)];
 }
 
+const afterReplacement =
+  'That data includes what a replaced release has written. The snapshots from before that one are in: nestor compose releases --format json';
 const seeLogs = 'See nestor compose ps --all, and nestor compose logs SERVICE.';
 
 function describeError(error: unknown): string {

@@ -21,7 +21,15 @@ import {
   writtenDigest,
 } from '../state/project-objects';
 import { type RecordContent } from '../state/records';
-import { hasStamp, pinImages, plannedRevision, renewPods, withPinAnnotation, withStamp } from '../state/revisions';
+import {
+  hasStamp,
+  hasSyncedFiles,
+  pinImages,
+  plannedRevision,
+  renewPods,
+  withPinAnnotation,
+  withStamp,
+} from '../state/revisions';
 import { type LiveWorkload } from '../state/service-state';
 import { type ApiSession } from '../state/session';
 import { describeLimits } from '../state/target';
@@ -81,7 +89,9 @@ export class RestoreRollout implements Rollout {
     this.needed = new Set([...this.dependencies.values()].flat().map(({ name }) => name));
     const outdated = this.workloads.filter((one) => {
       const current = findSame(this.present, one);
-      return current === undefined || !haveSamePods(withRunningDigests(current, now.pods), one);
+      if (current === undefined) return true;
+      const isSynced = options.only === undefined && hasSyncedFiles(findSame(now.owned, one));
+      return isSynced || !haveSamePods(withRunningDigests(current, now.pods), one);
     });
     const outdatedNames = new Set(outdated.map(serviceOf));
     const followsOutdated = (one: Manifest): boolean =>

@@ -69,6 +69,7 @@ export async function submitRelease(session: Session, submission: Submission): P
   const release = submission.releases && (await findOrCreate(session, submission, submission.releases));
   onRelease?.(release === undefined ? afterInterruption.command : afterInterruption.controller(release.metadata?.name));
   const status = await (release === undefined ? carryOutHere(session, submission) : followRelease(session, release));
+  onRelease?.(undefined);
   const { phase = 'Failed', number, returnedTo, failedServices, snapshots } = status;
   const outcome = { phase, number, returnedTo, failedServices, snapshots };
   if (phase === 'Deployed' || phase === 'Unchanged') return outcome;

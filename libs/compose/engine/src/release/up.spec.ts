@@ -1,5 +1,6 @@
 import { resources } from '#api';
 import { Shop } from '../engine.fixture';
+import { syncedAnnotation } from '../state/revisions';
 
 const db = { image: 'db', restart: 'always', volumes: ['data:/data', '/cache'] };
 const web = { image: 'web', restart: 'always', depends_on: ['db'] };
@@ -87,6 +88,34 @@ it('warns that a renamed service does not get the anonymous volume of its former
   expect(shop.lines.filter((line) => line.includes('stays in the claim'))).toEqual([
     expect.stringContaining('db:/cache'),
   ]);
+});
+
+it('replaces the containers into which watch has synced files, once', async () => {
+  shop.api.edit(
+    resources.deployments,
+    'shop/web',
+    ({ metadata }) => (metadata!.annotations![syncedAnnotation] = 'true'),
+  );
+  expect(await shop.replacedBy(() => shop.up(file({ web, db })))).toEqual(['web']);
+  expect(await shop.replacedBy(() => shop.up(file({ web, db })))).toEqual([]);
+});
+
+it('takes a claim that was undeleted, and no other claim that is not its own', async () => {
+  const withFiles = (volume: string) => ({
+    services: { web: { image: 'web', restart: 'always', volumes: [`${volume}:/files`] } },
+    volumes: { [volume]: {} },
+  });
+  const addClaim = (name: string, annotations = {}) =>
+    shop.api.add({
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { namespace: 'shop', name, annotations },
+    });
+  addClaim('foreign');
+  addClaim('undeleted', { 'volumes.nestor.dev/adopted': 'true' });
+  await expect(shop.up(withFiles('foreign'))).rejects.toThrow('does not belong to the project');
+  for (const _ of ['adopts', 'owns']) await shop.up(withFiles('undeleted'));
+  expect(await shop.list('PersistentVolumeClaim')).toContain('persistentvolumeclaim/undeleted');
 });
 
 it('repairs the selector of a Service that somebody has edited', async () => {

@@ -2,10 +2,12 @@
 import { type PersistentVolumeClaim } from '#api';
 import { labelValue } from '#compose';
 import { type ReleaseStatus } from '#compose/releases';
-import { compareText, type DeepReadonly, groupBy, ignoring, objectKey, pollUntil, UserError } from '#machinery';
-import { volumeAnnotations } from '#volumes';
+import { compareText, type DeepReadonly, groupBy, ignoring, keyOf, objectKey, pollUntil, UserError } from '#machinery';
+import { localPath, volumeAnnotations } from '#volumes';
 import { replicated, volumeSnapshots } from '#volumes/replicated';
 import { isClaim, type LiveObject, POLL_MS, type ProjectObjects } from '../state/project-objects';
+import { listVolumes } from '../state/retained-data';
+import { type ApiSession } from '../state/session';
 
 const snapshotLabel = 'compose.nestor.dev/snapshot-of';
 const SNAPSHOT_LIMIT_MS = 120_000;
@@ -13,14 +15,31 @@ const KEPT_SNAPSHOTS = 3;
 /** Damage may be noticed only after several more deploys. A volume can have 32 named snapshots. */
 const RECENT = { ageMs: 24 * 3_600_000, count: 20 };
 
+/** The classes that the servers create. A team's member may not read which driver a class has. */
+const driversOfClasses = new Map<string | undefined, string>([
+  ['local-path', localPath.provisioner],
+  ['replicated', replicated.driver],
+  ['replicated-failover', replicated.driver],
+]);
+
 type Snapshots = NonNullable<ReleaseStatus['snapshots']>;
 
-export function selectReplicatedClaims(existing: readonly LiveObject[]): DeepReadonly<PersistentVolumeClaim>[] {
-  return (existing.filter(isClaim) as DeepReadonly<PersistentVolumeClaim>[]).filter(
-    ({ metadata, status }) =>
-      status?.phase === 'Bound' &&
-      metadata?.deletionTimestamp === undefined &&
-      metadata?.annotations?.[volumeAnnotations.storageProvisioner] === replicated.driver,
+/** A claim names its driver only if it was provisioned, and not if it was restored, migrated or undeleted. Then the servers know it. */
+export async function findReplicatedClaims(
+  session: ApiSession,
+  existing: readonly LiveObject[],
+): Promise<DeepReadonly<PersistentVolumeClaim>[]> {
+  const bound = (existing.filter(isClaim) as DeepReadonly<PersistentVolumeClaim>[]).filter(
+    ({ metadata, status }) => status?.phase === 'Bound' && metadata?.deletionTimestamp === undefined,
+  );
+  const drivers = bound.map(
+    ({ metadata, spec }) =>
+      metadata?.annotations?.[volumeAnnotations.storageProvisioner] ?? driversOfClasses.get(spec?.storageClassName),
+  );
+  const volumes = drivers.includes(undefined) ? await listVolumes(session) : undefined;
+  const listed = typeof volumes === 'object' ? volumes.items.filter(({ kind }) => kind === 'replicated') : [];
+  return bound.filter(
+    (one, index) => drivers[index] === replicated.driver || listed.some(({ claim }) => claim === keyOf(one)),
   );
 }
 

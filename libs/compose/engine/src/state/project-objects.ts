@@ -13,6 +13,7 @@ import {
   pollUntil,
   UserError,
 } from '#machinery';
+import { adoptedAnnotation } from '#volumes';
 
 export type LiveObject = DeepReadonly<KubernetesObject> & { readonly kind: string };
 export type Change = 'created' | 'updated' | 'unchanged';
@@ -151,6 +152,11 @@ export class ProjectObjects {
     const resource = resourceOf(manifest);
     const live = await this.findOwn(manifest);
     const origin = { [originAnnotation]: this.origin.join() };
+    if (live !== undefined && isAdoptable(live)) {
+      const annotations = { ...manifest.metadata.annotations, ...origin, [digestAnnotation]: digestOf(manifest) };
+      await this.patch(live, { metadata: { labels: manifest.metadata.labels, annotations } });
+      return 'updated';
+    }
     if (live !== undefined && (isClaim(live) || (forced === undefined && isCurrent(live, manifest)))) {
       const key = { namespace: this.namespace, name: manifest.metadata.name };
       if (!this.isFromTheseFiles(live))
@@ -219,7 +225,7 @@ export class ProjectObjects {
   private async findOwn(manifest: Manifest): Promise<LiveObject | undefined> {
     const live = await this.find(manifest.kind, manifest.metadata.name);
     if (live === undefined) return undefined;
-    if (!this.owns(live)) {
+    if (!this.owns(live) && !isAdoptable(live)) {
       const problem = `${shownName(live)} in the namespace ${this.namespace} does not belong to the project ${this.project}`;
       throw new UserError(`${problem}; give this project a namespace of its own, with --namespace`);
     }
@@ -242,10 +248,15 @@ export function isCurrent(live: LiveObject, manifest: Manifest): boolean {
   return isSame && !isSuspended && !hasEditedSelector && replicasOf(live) === replicasOf(manifest);
 }
 
+function isAdoptable(live: LiveObject): boolean {
+  const { labels = {}, annotations = {} } = live.metadata ?? {};
+  return isClaim(live) && adoptedAnnotation in annotations && !(projectLabel in labels);
+}
+
 /** `my_data` and `my-data` have the same claim name, and must not get each other's data. */
 function checkSameVolume(live: LiveObject, manifest: Manifest): void {
   const [stored, wanted] = [live, manifest].map(({ metadata }) => metadata?.annotations?.[volumeAnnotation]);
-  if (stored !== wanted)
+  if (stored !== wanted && !isAdoptable(live))
     throw new UserError(`${objectId(live)} has the data of the volume ${stored}; give ${wanted} another name`);
   const [storedClass, wantedClass] = [live, manifest].map(
     (one) => (one as PersistentVolumeClaim).spec?.storageClassName,

@@ -36,7 +36,7 @@ export async function listUnfinishedReleases(objects: ProjectObjects): Promise<L
 export async function requestCancel(
   { client }: ProjectObjects,
   release: LiveRelease,
-  cancel: 'return' | 'keep',
+  cancel: NonNullable<Release['spec']['cancel']>,
 ): Promise<void> {
   const patch = { metadata: { uid: release.metadata?.uid }, spec: { cancel } };
   await ignoring(client.patch(releases, objectKey(release), 'merge', patch), 'NotFound');

@@ -48,8 +48,8 @@ export async function reportRetainedData(session: ApiSession, newClaims: readonl
   }
 }
 
-/** `unknown` if the user may not ask the servers' API, or if that fails. No command of a project depends on the result. */
-async function listVolumes({ cluster, objects }: ApiSession): Promise<VolumeList | 'no-servers' | 'unknown'> {
+/** `unknown` if the user may not ask the servers' API, or if that fails. */
+export async function listVolumes({ cluster, objects }: ApiSession): Promise<VolumeList | 'no-servers' | 'unknown'> {
   if (cluster.local?.isServer === false) return 'no-servers';
   const path = `/apis/${serversApi.group}/${serversApi.version}/namespaces/${objects.namespace}/volumes`;
   try {

@@ -19,6 +19,13 @@ export const dependsOnAnnotation = 'compose.nestor.dev/depends-on';
 /** On the workloads of all versions that keep a project's directories in claims and its variables in Secrets. */
 export const formatAnnotation = 'compose.nestor.dev/format';
 
+/** On a workload of a shared cluster: `watch` has changed files in its containers, so they no longer run their release. */
+export const syncedAnnotation = 'compose.nestor.dev/synced-files';
+
+export function hasSyncedFiles(workload: LiveObject | undefined): boolean {
+  return workload?.metadata?.annotations?.[syncedAnnotation] !== undefined;
+}
+
 /** On a workload: the rollout that has last started it. A rollout that goes on after a crash starts no Job twice. */
 const stampAnnotation = workloadAnnotations.startedBy;
 

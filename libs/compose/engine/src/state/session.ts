@@ -60,8 +60,8 @@ export interface Session {
   readonly reporter: Reporter;
   /** Asks before a command deletes data. Absent if nobody can answer. */
   readonly prompt?: Partial<Omit<PlanDialog, 'say'>>;
-  /** Called when a release begins, with what the user needs to know if the command is interrupted. */
-  readonly onRelease?: (afterInterruption: string) => void;
+  /** Called when a release begins, with what the user needs to know if the command is interrupted, and with undefined when it has ended. */
+  readonly onRelease?: (afterInterruption: string | undefined) => void;
   /** How the user has selected the project. */
   readonly source: ProjectOptions;
   /** Undefined if no file was read. */

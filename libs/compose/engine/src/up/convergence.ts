@@ -29,6 +29,7 @@ import {
   contradictsPins,
   formatAnnotation,
   hasStamp,
+  hasSyncedFiles,
   pinImages,
   plannedRevision,
   renewPods,
@@ -256,7 +257,7 @@ export class Convergence {
     if (live === undefined) return false;
     const [before, now] = [live.metadata?.annotations?.[imagesAnnotation], this.imagesOf(service)];
     const isForced = memberNames(service).some((name) => isRecreated(name, this.request.flags));
-    if (isForced || (before && now && before !== now)) return true;
+    if (isForced || hasSyncedFiles(live) || (before && now && before !== now)) return true;
     if (contradictsPins(live, this.pinsOf(service))) return true;
     const deployedImages = Object.entries(readImageFacts(live) ?? {});
     const hasMovedTag = deployedImages.some(

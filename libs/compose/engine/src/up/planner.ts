@@ -128,7 +128,12 @@ export class Planner {
     const liveOf = (manifest: Manifest) => existing.filter((one) => objectId(one) === objectId(manifest));
     const replaced = new Set<Manifest>(this.selectReplaced(plan.services).map(({ workload }) => workload));
     const isKept = (one: Manifest): boolean => liveOf(one).some((live) => isClaim(live) || isCurrent(live, one));
-    const changed = manifests.filter((one) => replaced.has(one) || !isKept(one));
+    const written = manifests.filter((one) => replaced.has(one) || !isKept(one));
+    // An undeleted claim is not among `existing`, but the quota counts it already.
+    const adopted = await Promise.all(
+      written.map(async (one) => isClaim(one) && objects.find(one.kind, one.metadata.name)),
+    );
+    const changed = written.filter((_, index) => !adopted[index]);
     const gone = findGone(plan).filter(isWorkload);
     const check = (removed: readonly LiveObject[]): Promise<void> =>
       checkAdmission(objects, target.quotas, { changed, existing, removed, services: plan.services, pods });

@@ -2,7 +2,7 @@
 import { type Deployment, resources } from '#api';
 import { type Plan, type Project, type Target, type Warn } from '#compose';
 import { imageNamesOf, type Pins, readPins, uploadedImages } from '#images/pins';
-import { ignoring, UserError } from '#machinery';
+import { ApiError, ignoring, UserError } from '#machinery';
 import { declaredDependencies } from '../control/lifecycle';
 import { formatServices, selectAnonymousVolumes } from '../control/removal';
 import { readImageFacts } from '../state/image-facts';
@@ -245,6 +245,7 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
   const observer = new Observer(session, request.waitTimeout * 1000);
   const inspector = new ImageInspector({ objects, observer, warn, existing, uploads });
   const read = await inspector.inspect(outdated, deployed).catch((error: unknown) => {
+    if (error instanceof ApiError && error.code >= 500) throw new UserError(`${error.message}. No service was changed`);
     throw error instanceof ServiceFailure
       ? new UserError(`${error.reportAfterReturn}\n\nNo service was changed.`)
       : error;

@@ -14,7 +14,14 @@ import {
   UserError,
 } from '#machinery';
 import { isPodTerminal } from '#pods';
-import { areBound, localPath, reportedRecords, requestAnnotation, volumeAnnotations } from '#volumes';
+import {
+  adoptedAnnotation,
+  areBound,
+  localPath,
+  reportedRecords,
+  requestAnnotation,
+  volumeAnnotations,
+} from '#volumes';
 import { newPersistentVolume, parsePolicy, replicated, replicatedVolumes } from '#volumes/replicated';
 import { findPersistentVolume, readReservation } from '../../objects/bound-volumes';
 import { checkClaimQuotas } from '../../objects/claim-quotas';
@@ -112,7 +119,7 @@ class LocalClusterAdoption {
     if (parseAdoption(existing?.metadata?.annotations) !== undefined) throw rival;
     const storageClass = await this.chooseClass(existing?.spec?.storageClassName ?? old?.spec?.storageClassName);
     const [storageClassName, capacity] = [storageClass.metadata?.name, { storage: plan.size }];
-    const claim = successorOf(key, old, {
+    const claim = successorOf(key, old ?? { metadata: { annotations: { [adoptedAnnotation]: 'true' } } }, {
       storageClassName,
       resources: { requests: capacity },
       volumeName: this.volume.name,
