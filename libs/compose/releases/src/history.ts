@@ -40,7 +40,7 @@ export function mergeHistory<Outcome extends RecordedOutcome, Live extends DeepR
       !isRecorded(one) &&
       !since.includes(one) &&
       ['Failed', 'Replaced', 'Interrupted'].includes(one.status?.phase ?? '') &&
-      isBetweenRecords(one.status.number, records),
+      isBetweenRecords(one.status?.number, records),
   );
   return {
     current: isMixed ? undefined : findCurrent(records),
