@@ -1,9 +1,10 @@
 // Carries a release from its start to its end. The release controller runs this, and so does the command where there is none.
+import { objectId } from '#compose';
 import { isFinished, type RolloutProgress } from '#compose/releases';
 import { ApiError, formatTime, UserError } from '#machinery';
 import { type Snapshot, takeSnapshot } from '../control/snapshot';
 import { isRunningJob } from '../control/workload-control';
-import { hasPods, serviceOf } from '../state/project-objects';
+import { hasPods, isClaim, type LiveObject, serviceOf } from '../state/project-objects';
 import { podStateOf } from '../state/pod-state';
 import { listRecords, type ReleaseRecord } from '../state/records';
 import { listReleaseObjects, type LiveRelease } from '../state/release-objects';
@@ -64,7 +65,10 @@ class ReleaseRun {
     const { content } = job;
     if (content instanceof Error) throw content;
     const { rollout: progress, number } = journal.status;
-    const claims = content.flags.snapshot === false ? [] : await findReplicatedClaims(session, now.owned);
+    const claims =
+      content.flags.snapshot === false
+        ? []
+        : await findReplicatedClaims(session, [...now.owned, ...(await this.findAdoptedClaims(content, now))]);
     const takeSnapshots = async (): Promise<void> => {
       const snapshots = await takeVolumeSnapshots(objects, claims, `${number}-${job.id.slice(0, 5)}`);
       for (const { claim, snapshot } of snapshots) session.reporter.say(`Volume ${claim} has the snapshot ${snapshot}`);
@@ -79,6 +83,15 @@ class ReleaseRun {
     if (journal.status.snapshots !== undefined)
       await this.recorder.warnOnFailure('cannot remove old snapshots', () => pruneVolumeSnapshots(objects));
     await this.end(await this.recordSuccess(content));
+  }
+
+  /** An undeleted claim has the project's data, but becomes the project's own only in this release. */
+  private async findAdoptedClaims(content: Content, now: Snapshot): Promise<LiveObject[]> {
+    const owned = now.owned.map(objectId);
+    const others =
+      content.type === 'files' ? content.objects.filter((one) => isClaim(one) && !owned.includes(objectId(one))) : [];
+    const found = await Promise.all(others.map(({ kind, metadata }) => this.session.objects.find(kind, metadata.name)));
+    return found.filter((one) => one !== undefined);
   }
 
   private async begin(now: Snapshot): Promise<void> {

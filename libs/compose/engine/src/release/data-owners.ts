@@ -3,8 +3,9 @@ import { type Manifest, objectId } from '#compose';
 import { readPins, taggedName } from '#images/pins';
 import { listStorage } from '../control/handover';
 import { servicesIn } from '../control/removal';
-import { type Snapshot } from '../control/snapshot';
 import { containersOf, splitDigest, withRunningDigests } from '../state/image-facts';
+import { type LivePod } from '../state/pod-state';
+import { type LiveObject } from '../state/project-objects';
 import { imageIdsOf } from '../state/revisions';
 import { type LiveWorkload } from '../state/service-state';
 
@@ -19,7 +20,10 @@ interface Image {
  * The project's own application does not count, because its authors expect a rollback to replace its code. An image is taken for
  * the application if the project builds it, or if it also runs in a service without storage of its own.
  */
-export function selectChangedDataOwners(now: Snapshot, manifests: readonly Manifest[]): LiveWorkload[] {
+export function selectChangedDataOwners(
+  now: { readonly owned: readonly LiveObject[]; readonly pods: readonly LivePod[] },
+  manifests: readonly Manifest[],
+): LiveWorkload[] {
   const services: LiveWorkload[] = now.owned
     .filter((one) => ['Deployment', 'DaemonSet'].includes(one.kind) && servicesIn(one).length > 0)
     .map((one) => withRunningDigests(one, now.pods));

@@ -119,7 +119,7 @@ export class ReleaseRecovery {
     const { objects } = this.session;
     const [records, { dependencies }] = await Promise.all([listRecords(objects), readRecord(objects, target)]);
     const { commit, subject = '', isDirty = false } = target;
-    const record = await addRecord(objects, records, snapshot, {
+    const record = await addRecord(objects, records, await this.recorder.complete(snapshot, records), {
       id: `${this.job.id}-return`,
       status: 'deployed',
       author: this.job.author,

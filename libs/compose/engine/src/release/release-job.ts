@@ -1,8 +1,9 @@
 // What the two halves of a release share: the deploy, and the recovery after a failure.
-import { digestOf } from '#compose';
+import { digestOf, objectId } from '#compose';
 import { type ReleaseSpec } from '#compose/releases';
 import { errorMessage } from '#machinery';
 import { hasData, type Snapshot } from '../control/snapshot';
+import { isWithdrawn } from '../control/workload-control';
 import { serviceOf } from '../state/project-objects';
 import { readRecord, type RecordContent, type ReleaseRecord } from '../state/records';
 import { type ApiSession } from '../state/session';
@@ -38,7 +39,7 @@ export class ReleaseRecorder {
     const git = spec.git && { commit: spec.git.commit, subject: spec.git.subject, isDirty: spec.git.isDirty };
     const record = await this.warnOnFailure('cannot record the release, so no rollback can return to it', async () => {
       const dependencies = await this.findDependencies(records);
-      return addRecord(objects, records, snapshot, {
+      return addRecord(objects, records, await this.complete(snapshot, records), {
         id,
         number: this.job.journal.status.number,
         status,
@@ -53,12 +54,31 @@ export class ReleaseRecorder {
     return record;
   }
 
+  /** A withdrawn Job is recorded in the version that belongs to the other services. Otherwise a rollback to this record would remove it. */
+  async complete(snapshot: Snapshot, records: readonly ReleaseRecord[]): Promise<Snapshot> {
+    const withdrawn = snapshot.owned.filter(isWithdrawn).map(serviceOf);
+    if (withdrawn.length === 0) return snapshot;
+    const { content } = this.job;
+    const isRollback =
+      !(content instanceof Error) && content.type === 'restore' && this.job.journal.status.failure === undefined;
+    const source = isRollback ? content : await this.readLastDeployed(records);
+    const present = snapshot.manifests.map(objectId);
+    const missing = source?.manifests.filter(
+      (one) => withdrawn.includes(serviceOf(one)) && !present.includes(objectId(one)),
+    );
+    return { ...snapshot, manifests: [...snapshot.manifests, ...(missing ?? [])] };
+  }
+
+  private async readLastDeployed(records: readonly ReleaseRecord[]): Promise<RecordContent | undefined> {
+    const last = records.findLast(({ status, id }) => status === 'deployed' && id !== this.job.id);
+    return last && readRecord(this.session.objects, last);
+  }
+
   /** The services' `depends_on`. A change of one variable has no Compose files, so it takes them from the last deployed release. */
   async findDependencies(records: readonly ReleaseRecord[]): Promise<RecordContent['dependencies']> {
     const { content } = this.job;
     if (!(content instanceof Error) && content.type !== 'variable') return content.dependencies;
-    const last = records.findLast(({ status, id }) => status === 'deployed' && id !== this.job.id);
-    return last === undefined ? {} : (await readRecord(this.session.objects, last)).dependencies;
+    return (await this.readLastDeployed(records))?.dependencies ?? {};
   }
 
   async warnOnFailure<T>(problem: string, work: () => Promise<T>): Promise<T | undefined> {

@@ -154,6 +154,28 @@ describe('a service that has run another image on its volume', () => {
     expect(container('db').image).toBe('db:1');
   });
 
+  it('is warned of by an up that takes it back to the earlier image, and not by the upgrade', async () => {
+    const warnings = () => shop.lines.filter((line) => line.includes('may not be able to read'));
+    await shop.up(withData('db:2', afterDb('web:1')));
+    expect(warnings()).toEqual([]);
+    await shop.up(withData('db:1', afterDb('web:1')));
+    expect(warnings()).toEqual([expect.stringContaining('db returns to its image of release 1')]);
+    await shop.up(withData('db:2', afterDb('web:1')));
+    expect(warnings()).toEqual([]);
+  });
+
+  it("is recorded with the earlier release's Job, so that a later rollback does not remove that service", async () => {
+    const withJob = (db: string, version: number, web = `web:${version}`) =>
+      withData(db, { ...afterDb(web), migrate: { image: `migrate:${version}`, environment: { VERSION: version } } });
+    await shop.up(withJob('db:1', 1));
+    await expect(shop.up(withJob('db:2', 2, 'missing'))).rejects.toThrow('Release 4 serves now');
+    await shop.up(withJob('db:2', 3));
+    await back();
+    const [job] = shop.api.get(resources.jobs, 'shop/migrate')!.spec!.template.spec!.containers;
+    const secret = shop.api.get(resources.secrets, `shop/${job!.env![0]!.valueFrom!.secretKeyRef!.name}`);
+    expect([job!.image, secret?.data, container('db').image]).toEqual(['migrate:1', { VERSION: btoa('1') }, 'db:2']);
+  });
+
   it.each([
     ['it has failed itself', withData('missing', afterDb('web:1'))],
     ['it has got another volume', withData('db:2', afterDb('missing'), 'new')],

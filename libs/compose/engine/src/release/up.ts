@@ -19,6 +19,7 @@ import { describeChanges, formatChanges, type ReleasePlan } from '../up/describe
 import { findGone } from '../up/gone-objects';
 import { type PreparedUp, prepareUp } from '../up/prepare-up';
 import { type UpRequest, withGuests } from '../up/up-flags';
+import { selectChangedDataOwners } from './data-owners';
 import { openFilesRollout } from './files-rollout';
 import { readGitState } from './git-state';
 import { formatServiceImages } from './record-release';
@@ -45,18 +46,27 @@ export async function up(session: Session, project: Project, request: UpRequest)
     isRemote ? readGitState(project.directory) : undefined,
   ]);
   const plan = describeUp(session, prepared);
+  reportDowngrades(session, prepared, records);
   let release: ReleaseOutcome | undefined;
   if (!isRemote) await rollOutWithoutRelease(session, prepared);
   else if (isAtRest(session, prepared, records)) release = reportUnchanged(session, prepared);
   else release = await submitUp(session, prepared, plan, git);
   const replicas = await listReplicas(session);
+  if (release?.phase === 'Deployed')
+    for (const name of new Set(replicas.filter(({ State }) => State === 'restarting').map(({ Service }) => Service)))
+      session.reporter.warn(undefined, `${name} has exited, and is restarting; check it with nestor why`);
   const domains = hostsOf(prepared.content.objects);
   return { project: project.name, namespace: objects.namespace, release, plan, replicas, domains };
 }
 
 /** What `up` would do, with the images that are deployed. It builds nothing. */
 export async function previewUp(session: Session, project: Project, request: UpRequest): Promise<ReleasePlan> {
-  return describeUp(session, await prepareUp(session, project, { ...request, dryRun: true }));
+  const [prepared, records] = await Promise.all([
+    prepareUp(session, project, { ...request, dryRun: true }),
+    listRecords(session.objects),
+  ]);
+  reportDowngrades(session, prepared, records);
+  return describeUp(session, prepared);
 }
 
 /** `up` until the services have started, for the commands that stay attached. It records no release. */
@@ -156,6 +166,25 @@ function isAtRest({ objects }: Session, prepared: PreparedUp, records: readonly 
     gone.length === 0 &&
     content.services.every((service) => convergence.chooseAction(service) === 'keep')
   );
+}
+
+/** An older checkout, or a reverted commit, can take a database back to an image that it has left. */
+function reportDowngrades({ reporter }: Session, prepared: PreparedUp, records: readonly ReleaseRecord[]): void {
+  const { content, convergence, existing: owned, pods } = prepared;
+  if (records.length === 0) return;
+  const wanted = content.services.map((service) => convergence.preview(service));
+  for (const live of selectChangedDataOwners({ owned, pods }, wanted)) {
+    const next = formatServiceImages(wanted.filter((one) => objectId(one) === objectId(live)));
+    // A dry run knows no digest of the image, so its line can be the beginning of the recorded one.
+    const findFirst = (line: string) =>
+      records.find(({ images }) => images.split('\n').some((one) => one === line || one.startsWith(`${line} (`)));
+    const earlier = findFirst(next);
+    if (earlier !== undefined && earlier.number < (findFirst(formatServiceImages([live]))?.number ?? Infinity))
+      reporter.warn(
+        undefined,
+        `${serviceOf(live)} returns to its image of release ${earlier.number}, which may not be able to read the data that it has written since`,
+      );
+  }
 }
 
 function reportUnchanged({ reporter }: Session, { content }: PreparedUp): ReleaseOutcome {

@@ -24,7 +24,9 @@ export async function chooseImages(
     request.oneOff === undefined ? new Map() : findDeployedPins(existing, request.oneOff, reporter.warn);
   const all = withGuests(plan.services);
   const keepsImages = isRemoteRun && request.build !== true;
-  const kept = new Set(all.filter(({ name }) => keepsImages && running.has(name)).map((one) => one.build?.tags[0]));
+  const isDeployed = ({ name, build }: (typeof all)[number]): boolean =>
+    running.has(name) || deployedPins.has(taggedName(build?.tags[0] ?? '') ?? '');
+  const kept = new Set(all.filter((one) => keepsImages && isDeployed(one)).map((one) => one.build?.tags[0]));
   const services = all.filter((one) => one.build !== undefined && !kept.has(one.build.tags[0]));
   if (request.build === false || services.length === 0) return { imageIds: running, pins: deployedPins };
   const built = await buildImages(services, {
