@@ -49,7 +49,7 @@ describe('releases of an application with PostgreSQL on three servers', () => {
   }
 
   beforeAll(async () => {
-    lab = await VolumeLab.create();
+    lab = await VolumeLab.create({ hasDisks: true });
     await lab.addDisks(6);
     await lab.formCluster(`--replicated-volumes ${DISK}`);
     await lab.importImage();
@@ -71,11 +71,13 @@ describe('releases of an application with PostgreSQL on three servers', () => {
     expect(await query('select count(*) from runs')).toBe('0');
   });
 
-  it("finishes a release after all processes on its leader's machine are killed during the migration", async () => {
+  it("finishes a release after its leader's machine loses power during the migration", async () => {
     const wait = 'until [ -n "$$(psql -h db -Atc "select * from signals")" ]; do sleep 1; done';
     const release = deploy(`${wait}; psql -h db -c "insert into runs values ('once')"`);
     await release.printed(/Service migrate is running/);
-    await lab.servers.crash(leader);
+    await lab.servers.cutPower(leader);
+    // The network namespace outlives the machine, and would refuse connections. A machine without power is silent.
+    await lab.servers.setCable(leader, 'down');
     await query("insert into signals values ('go')");
     expect(await expectExit(release, 0)).toContain('Release 3 deployed');
     expect(await query('select name from runs')).toBe('once');

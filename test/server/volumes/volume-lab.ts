@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type VolumeSummary } from '#servers-api';
 import { eventually } from '../../tools/eventually';
 import { connection, Database } from '../database';
-import { type HostCommand, ServersLab, START_MS } from '../servers-lab';
+import { type HostCommand, type LabOptions, ServersLab, START_MS } from '../servers-lab';
 
 export { connection };
 
@@ -18,8 +18,8 @@ export class VolumeLab {
 
   private constructor(readonly servers: ServersLab) {}
 
-  static async create(): Promise<VolumeLab> {
-    return new VolumeLab(await ServersLab.create(3));
+  static async create(options: LabOptions = {}): Promise<VolumeLab> {
+    return new VolumeLab(await ServersLab.create(3, options));
   }
 
   async formCluster(flags: string): Promise<void> {
