@@ -40,6 +40,13 @@ export class OldInstallation {
     }
   }
 
+  /** Copies the old version, so that it outlasts `update`. Resolves with the path of its `nestor`. */
+  async copyCommand(): Promise<string> {
+    const copy = `${this.directory}-copy`;
+    await run('cp', ['-a', this.directory, copy]);
+    return join(copy, 'bin/nestor');
+  }
+
   /** Undoes `update`. */
   revert(): void {
     for (const name of PROGRAM_FILES) {

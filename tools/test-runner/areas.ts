@@ -132,7 +132,14 @@ export const AREAS: Readonly<Record<string, Area>> = {
   },
   Compose: {
     sources: ['libs/compose/', 'apps/release-controller/'],
-    suites: ['engine/compose/', 'server/releases/', 'e2e/upgrade/archives', 'server/teams/', 'server/growth/'],
+    suites: [
+      'engine/compose/',
+      'server/releases/',
+      'e2e/upgrade/archives',
+      'server/teams/',
+      'server/growth/',
+      'server/volumes/mixed-versions',
+    ],
   },
   diagnosis: {
     sources: ['libs/diagnosis/', 'libs/inspection/', 'libs/support-bundle/'],
