@@ -15,7 +15,12 @@ import { LAPTOP, type ListedRelease, ShopLab, withMigration } from './shop-lab';
 const ROUNDS = 8 * lengthFactor;
 const FIRST_VERSION = 'first';
 
-/** Every service has the version in its variable. db waits for nothing, so a release that stops halfway leaves two versions. */
+/** Adds to the history, which the runner shows after a failure. The seed repeats the choices, but not their timing. */
+function note(text: string): void {
+  process.stderr.write(`seed ${seed}, ${new Date().toISOString().slice(11, 21)}: ${text}\n`);
+}
+
+/** db and web have the version in their variable. db waits for nothing, so a release that stops halfway leaves two versions. */
 function servicesOf(version: string, flaw: Action['flaw'] = 'none', migrationSeconds = 0): object {
   const script = `sleep ${migrationSeconds}; ${flaw === 'migration fails' ? 'exit 1' : 'true'}`;
   const { db, migrate, web } = withMigration(`${version} $$HOSTNAME`, script);
@@ -26,7 +31,6 @@ function servicesOf(version: string, flaw: Action['flaw'] = 'none', migrationSec
 
 describe('two people who deploy one project at random, under faults', () => {
   let lab: ShopLab;
-  const history: string[] = [];
   /** The content of `/version` in each uploaded image, by its short ID. */
   const imageVersions = new Map<string, string>();
   /** The names of the Release objects, and the number of lines in the migrations' log, at the end of the last round. */
@@ -34,12 +38,6 @@ describe('two people who deploy one project at random, under faults', () => {
 
   const list = async <T>(what: string): Promise<T[]> =>
     (JSON.parse(await lab.as('ann', `kubectl get ${what} -o json`)) as { items: T[] }).items;
-
-  function note(text: string): void {
-    const line = `${new Date().toISOString().slice(11, 21)} ${text}`;
-    history.push(line);
-    process.stderr.write(`two people (seed ${seed}): ${line.split('\n')[0]}\n`);
-  }
 
   /** Tries again after a fault, as a person would. */
   async function upload(version: string): Promise<void> {
@@ -67,7 +65,7 @@ describe('two people who deploy one project at random, under faults', () => {
     const command = lab.start(person, words, hasFile ? servicesOf(version, flaw, action.migrationSeconds) : undefined);
     if (interruption !== undefined) {
       await wait(interruption.afterMs);
-      note(`${person}: ${interruption.signal}`);
+      note(`${person}: ${interruption.signal}, unless the command has ended`);
       await command.stop(interruption.signal);
     }
     const code = await command.exitCode;
@@ -195,7 +193,7 @@ describe('two people who deploy one project at random, under faults', () => {
         }
       } catch (error) {
         const cluster = await describeCluster().catch(errorMessage);
-        process.stderr.write(`NESTOR_SEED=${seed}\n${history.join('\n')}\n${cluster}\n${lab.servers.logs()}\n`);
+        note(`the cluster after the failure:\n${cluster}\n${lab.servers.logs()}`);
         throw error;
       }
     },
