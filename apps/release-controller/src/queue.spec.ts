@@ -57,6 +57,12 @@ it('lets a cancelled release clean up before the next one starts', () => {
   expect(decide([release('a', 'Running', { cancel: 'return' }), release('b')])).toEqual(['wait b', 'run a']);
 });
 
+it('lets a release that was cancelled before its start clean up after the one that it has replaced', () => {
+  const replaced = release('a', 'Replaced');
+  Object.assign(replaced.status!, { rollout: { steps: [] } });
+  expect(decide([replaced, release('b', undefined, { replaces: true, cancel: 'return' })])).toEqual(['run b']);
+});
+
 it('continues no release from before the store went back in time', () => {
   const before = [release('a', 'Running'), release('b')];
   const recoveredAt = new Date(++second * 1000).toISOString();

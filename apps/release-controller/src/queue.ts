@@ -35,7 +35,8 @@ export function decideQueue(facts: QueueFacts): Decision[] {
       decisions.push({ action: 'delete', release });
     const unfinished = ofProject.filter((one) => !isFinished(one));
     const queue = unfinished.filter((release, index) => {
-      const ending = findEnding(release, hasStarted(release), unfinished.slice(index + 1), facts.recoveredAt);
+      const mustCleanUp = hasStarted(release) || hasReplacedHalfway(release, ofProject);
+      const ending = findEnding(release, mustCleanUp, unfinished.slice(index + 1), facts.recoveredAt);
       if (ending !== undefined) decisions.push({ action: 'end', release, ...ending });
       return ending === undefined;
     });
@@ -55,10 +56,17 @@ export function decideQueue(facts: QueueFacts): Decision[] {
   return decisions;
 }
 
-/** Undefined if the release goes on. A cancelled release that has started goes on too, because it has to clean up. */
+/** Whether the release has ended a predecessor in the middle of its rollout. */
+function hasReplacedHalfway(release: Stored<Release>, ofProject: readonly Stored<Release>[]): boolean {
+  const earlier = ofProject.slice(0, ofProject.indexOf(release));
+  const predecessor = earlier.findLast(({ status }) => status?.rollout !== undefined);
+  return release.spec.replaces === true && predecessor?.status?.phase === 'Replaced';
+}
+
+/** Undefined if the release goes on. A cancelled release goes on too if it has to clean up. */
 function findEnding(
   { spec }: Stored<Release>,
-  hasStarted: boolean,
+  mustCleanUp: boolean,
   later: readonly Stored<Release>[],
   recoveredAt: string | undefined,
 ): { phase: ReleasePhase; message: string } | undefined {
@@ -70,7 +78,7 @@ function findEnding(
   const successor = later.findLast((one) => one.spec.replaces === true && one.spec.cancel === undefined);
   if (successor !== undefined)
     return { phase: 'Replaced', message: `This release was replaced by ${describeRelease(successor)}.` };
-  if (spec.cancel !== undefined && !hasStarted)
+  if (spec.cancel !== undefined && !mustCleanUp)
     return { phase: 'Cancelled', message: 'This release was cancelled before it started, and changed nothing.' };
   return undefined;
 }
