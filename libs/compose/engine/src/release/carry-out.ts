@@ -45,6 +45,9 @@ class ReleaseRun {
     if (journal.status.phase !== 'Returning') {
       try {
         if (job.spec.cancel === undefined) return await this.deploy();
+        // It has to clean up after the release that it has replaced, and needs a number for that.
+        if (job.spec.replaces === true && journal.status.startDigest === undefined)
+          await this.begin(await takeSnapshot(this.session.objects));
         await recovery.noteFailure(new UserError('The release was cancelled.'));
       } catch (error) {
         if (job.isTemporary(error)) throw error;
