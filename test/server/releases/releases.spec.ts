@@ -106,7 +106,9 @@ describe('releases on a server', () => {
       { number: 5, status: 'replaced' },
       { number: 6, status: 'cancelled' },
     ]);
-    expect(await lab.compose('ann', 'restart')).toContain('migrate belongs to a release that was rolled back');
+    expect(await lab.compose('ann', 'restart')).toContain(
+      'migrate belongs to a release that has failed or was rolled back',
+    );
     expect(await inDb('cat /data/log')).toBe('one\ntwo\nthree\n');
   });
 

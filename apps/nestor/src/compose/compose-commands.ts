@@ -173,6 +173,7 @@ function addReleaseCommands(onCluster: (name: string) => Command): void {
     .description('return all services to the images and settings of a release; volumes keep their data')
     .argument('[release]', 'its number; default: the last deployed release before what runs now', integer(1, 1e9))
     .option('--dry-run', 'only print the plan')
+    .option('--yes', 'do not ask before a database gets its earlier image')
     .option('--no-jobs', 'leave the services alone that run once, such as migrations')
     .addOption(waitTimeout())
     .action(async (release: number | undefined, _, command: Command) =>

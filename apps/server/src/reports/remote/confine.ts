@@ -26,12 +26,12 @@ export async function confine(
   const wanted = findUnclaimedData(await readClaimFacts(client)).filter((data) =>
     options.volume ? data.volume === options.volume : data.claim === claim,
   );
-  const volumes = wanted
-    .filter((data) => isOwnData(data, { namespace, since: Date.parse(createdAt) }))
-    .map(({ volume }) => volume);
-  if (volumes.length === 1) return { ...options, volume: volumes[0] };
-  if (volumes.length > 1)
-    throw new UserError(`several deleted claims had the name ${claim}; choose with --volume: ${volumes.join(', ')}`);
+  const own = wanted.filter((data) => isOwnData(data, { namespace, since: Date.parse(createdAt) }));
+  if (own.length === 1) return { ...options, volume: own[0]?.volume };
+  if (own.length > 1) {
+    const choices = own.map(({ volume, deletedAt }) => (deletedAt ? `${volume} (deleted ${deletedAt})` : volume));
+    throw new UserError(`several deleted claims had the name ${claim}; choose with --volume: ${choices.join(', ')}`);
+  }
   const command = `nestor volume undelete ${claim}`;
   if (wanted.some((data) => data.claim === claim && belongsTo(incarnationOf(home), { time: claimTimeOf(data) })))
     throw new UserError(

@@ -221,11 +221,11 @@ async function select(session: Session, named: Named): Promise<Selection> {
   return { ...session, owned, services };
 }
 
-/** Their dependents do not wait for them, as in the rollback that has left them behind. @throws UserError if one of them is named */
+/** Leaves out the withdrawn Jobs, so their dependents do not wait for them either. @throws UserError if one of them is named */
 function withoutWithdrawnJobs(selection: Selection, named: Named): Selection {
   const withdrawn = selectWorkloads(selection).filter(isWithdrawn).flatMap(servicesIn);
   for (const name of withdrawn) {
-    const reason = `${name} belongs to a release that was rolled back`;
+    const reason = `${name} belongs to a release that has failed or was rolled back`;
     if (named.map(labelValue).includes(name))
       throw new UserError(`${reason}; nestor compose up ${name} runs the version of your files`);
     selection.reporter.say(`Service ${reason}, and does not run again`);
@@ -266,10 +266,15 @@ export function recordedDependencies({ metadata }: LiveObject): ServicePlan['dep
 /** The services that would wait for the health or completion of a removed service, and their dependents, each with the reason. */
 function findBlocked(selection: Selection, services: readonly string[]): Map<string, string> {
   const present = selection.owned.filter(isWorkload).flatMap(servicesIn);
+  // On a shared cluster, a Job has completed in the release that deployed its dependents. A restore from a backup leaves it out.
+  const awaited =
+    selection.cluster.local?.isServer === false
+      ? ['service_healthy', 'service_completed_successfully']
+      : ['service_healthy'];
   const blocked = new Map<string, string>();
   for (const service of services)
     for (const { name, condition, required } of findDependencies(selection, service))
-      if (required && condition !== 'service_started' && !present.includes(name))
+      if (required && awaited.includes(condition) && !present.includes(name))
         blocked.set(service, `${service} is missing dependency ${name}`);
   for (const [service, problem] of blocked)
     for (const other of services)

@@ -56,6 +56,13 @@ export function haveSamePods(first: LiveWorkload, second: LiveWorkload): boolean
   return !contradicts && jsonEquals(a!.pods, b!.pods);
 }
 
+/** The Jobs of `present` that `wanted` has in another version, or not at all. */
+export function selectChangedJobs(present: readonly Manifest[], wanted: readonly Manifest[]): Manifest[] {
+  return present.filter(
+    (job) => job.kind === 'Job' && !wanted.some((one) => objectId(one) === objectId(job) && haveSamePods(job, one)),
+  );
+}
+
 /** Equal for workloads whose pods have the same images and settings. */
 function describePods(workload: LiveWorkload): unknown {
   const { template } = (workload as Deployment).spec ?? {};

@@ -28,7 +28,7 @@ export function isStopped({ metadata }: LiveObject): boolean {
 }
 
 /**
- * Marks a Job that a rollback has left behind, and that so belongs to no current release. It stays for its log, and may still run to its
+ * Marks a Job whose release has failed or was rolled back. It stays for its log, and may still run to its
  * end, but only `up` or `rollback` start it again: its migration may be what has failed.
  */
 export function withdrawJob(objects: ProjectObjects, job: LiveObject): Promise<void> {

@@ -3,6 +3,7 @@ import { resources, type Service } from '#api';
 import { type Manifest } from '#compose';
 import { pollUntil, UserError } from '#machinery';
 import { selectBlocking } from '../control/handover';
+import { recordedDependencies } from '../control/lifecycle';
 import { uses } from '../control/removal';
 import { type Goal } from '../control/start-order';
 import { type Startable } from '../control/start-services';
@@ -20,7 +21,7 @@ import { reportRetainedData } from '../state/retained-data';
 import { type ApiSession } from '../state/session';
 import { Convergence } from '../up/convergence';
 import { VolumeCopier } from '../up/copy-volumes';
-import { type FilesContent } from '../up/files-content';
+import { type FilesContent, type PlannedService } from '../up/files-content';
 import { findGone } from '../up/gone-objects';
 import { saltOf } from '../up/private-values';
 import { type UpRequest, withGuests } from '../up/up-flags';
@@ -69,8 +70,14 @@ export async function openFilesRollout(
   const oldSecrets = gone.filter(
     (one) => saltOf(one) && !gone.some((user) => hasPods(user) && !removeFirst.includes(user) && uses(user, one)),
   );
+  // A Job that is missing although its dependents are deployed has had its run. A restore from a backup leaves it out.
+  const hasHadItsRun = (service: PlannedService): boolean => {
+    if (convergence.findLive(service) !== undefined) return convergence.hasEndedJob(service);
+    const dependencies = existing.filter(isWorkload).flatMap(recordedDependencies);
+    return service.workload.kind === 'Job' && dependencies.some(({ name }) => name === serviceOf(service.workload));
+  };
   const services = content.services
-    .filter((service) => !(flags.leavesDeployed && service.name !== flags.oneOff && convergence.hasEndedJob(service)))
+    .filter((service) => !(flags.leavesDeployed && service.name !== flags.oneOff && hasHadItsRun(service)))
     .map((service): Startable => ({
       ...service,
       start: service.name === flags.oneOff ? undefined : () => convergence.apply(service),

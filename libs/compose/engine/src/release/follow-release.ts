@@ -74,7 +74,9 @@ async function readPatiently(
       if (hasReason(error, 'Unauthorized', 'Forbidden')) {
         const problem = `the cluster no longer accepts your credentials (${errorMessage(error)})`;
         const outcome = 'It stops if your user was removed, and otherwise goes on';
-        throw new UserError(`${problem}, but ${describeRelease(first)} was created. ${outcome}; ${followAgain}`);
+        throw new UserError(
+          `${problem}, but ${describeRelease(first)} was created. ${outcome}; a colleague can see how it ends in the list of releases`,
+        );
       }
       if (!(error instanceof ApiError) || (error.code < 500 && error.code !== 429)) throw error;
       if (clock.monotonic() - startedAt > PATIENCE_MS) {

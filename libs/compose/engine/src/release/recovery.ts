@@ -2,8 +2,8 @@
 import { labelValue, type Manifest } from '#compose';
 import { findCurrent } from '#compose/releases';
 import { errorMessage, formatKey } from '#machinery';
-import { type Snapshot, takeSnapshot } from '../control/snapshot';
-import { isRunningJob, stopWorkload } from '../control/workload-control';
+import { selectChangedJobs, type Snapshot, takeSnapshot } from '../control/snapshot';
+import { isRunningJob, stopWorkload, withdrawJob } from '../control/workload-control';
 import { afterServiceFailure, ServiceFailure } from '../state/observer';
 import { hasPods, type LiveObject, serviceOf } from '../state/project-objects';
 import { listRecords, markReturn, readRecord, type RecordContent, type ReleaseRecord } from '../state/records';
@@ -59,7 +59,7 @@ export class ReleaseRecovery {
       if (this.job.isTemporary(error)) throw error;
       return `The services stay as they are, because the release cannot be rolled back: ${describeError(error)}`;
     });
-    if (this.job.spec.cancel === 'down') return 'Somebody is removing the project with nestor compose down.';
+    if (this.job.spec.cancel === 'down') return 'Somebody is taking the project down.';
     return [outcome, ...this.describeSnapshots()].join('\n');
   }
 
@@ -86,8 +86,7 @@ export class ReleaseRecovery {
     const target = records.findLast(({ status }) => status === 'deployed');
     if (target === undefined || journal.status.hasNoWayBack) return afterServiceFailure;
     const rollback = `nestor compose rollback ${target.number} --no-jobs`;
-    if (!this.returnsByItself(journal.status.failedServices))
-      return `${afterServiceFailure}\nReturn to the last release that worked with: ${rollback}`;
+    if (!this.returnsByItself(journal.status.failedServices)) return this.stay(target, now, rollback);
     let kept: readonly LiveWorkload[];
     try {
       kept = await this.returnTo(target, now);
@@ -111,6 +110,32 @@ export class ReleaseRecovery {
       outcome,
       `It is release ${target.number}, except that ${versions}: an earlier version may not be able to read the data of a later one.`,
       `If you know that it can, run: ${rollback}`,
+    ].join('\n');
+  }
+
+  /** Leaves the services as they are, but keeps `start` and `restart` from repeating a migration of this release. */
+  private async stay(target: ReleaseRecord, now: Snapshot, rollback: string): Promise<string> {
+    const { objects } = this.session;
+    const { workers = [] } = this.journal.status;
+    const { manifests } = await readRecord(objects, target);
+    const migrations = selectChangedJobs(now.manifests, manifests).filter(
+      (one) => hasStamp(one, this.job.id) && !workers.includes(serviceOf(one) ?? ''),
+    );
+    for (const job of migrations) await withdrawJob(objects, job);
+    const isPaused =
+      this.job.spec.cancel === undefined && this.content !== undefined && this.content.flags.rollback !== false;
+    const owners = selectChangedDataOwners(now, manifests).map(serviceOf).join(', ');
+    return [
+      ...(isPaused
+        ? ['The release has not returned by itself, because a service has failure_action: pause or continue.']
+        : []),
+      afterServiceFailure,
+      ...(owners
+        ? [
+            `A rollback also takes back the image of ${owners}, whose earlier version may not be able to read the data now.`,
+          ]
+        : []),
+      `Return to the last release that worked with: ${rollback}`,
     ].join('\n');
   }
 

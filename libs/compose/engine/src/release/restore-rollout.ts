@@ -7,7 +7,7 @@ import { isTeamPolicy, teamNames } from '#teams';
 import { findPortChanges, listStorage, nameDomainPort, selectBlocking } from '../control/handover';
 import { recordedDependencies } from '../control/lifecycle';
 import { namesByKind, servicesIn } from '../control/removal';
-import { hasData, haveSamePods, type Snapshot } from '../control/snapshot';
+import { hasData, haveSamePods, selectChangedJobs, type Snapshot } from '../control/snapshot';
 import { type Startable } from '../control/start-services';
 import { canRoll, isStopped, keepOldestPods, startWorkload, withdrawJob } from '../control/workload-control';
 import { withRunningDigests } from '../state/image-facts';
@@ -80,10 +80,7 @@ export class RestoreRollout implements Rollout {
     this.existing = now.owned;
     this.manifests = content.manifests.filter(isMeant);
     this.present = now.manifests.filter(isMeant);
-    this.leftBehind = now.manifests.filter((one) => {
-      const wanted = findSame(content.manifests, one);
-      return !isMeant(one) && (wanted === undefined || !haveSamePods(one, wanted));
-    });
+    this.leftBehind = selectChangedJobs(now.manifests, content.manifests).filter((one) => !isMeant(one));
     this.workloads = this.manifests.filter((one) => isWorkload(one) && servicesIn(one).length > 0);
     this.dependencies = resolveDependencies(this.workloads, content.dependencies);
     this.needed = new Set([...this.dependencies.values()].flat().map(({ name }) => name));

@@ -107,7 +107,9 @@ it('runs no Job of a release that was rolled back on restart or start, until an 
   await expect(shop.up(withJob('migrate:2', 'missing'))).rejects.toThrow('Release 1 serves now');
   const failed = job();
   await start(shop.open(withJob('migrate:1', 'web:1'), {}, findProject), ['web'], {});
-  expect(shop.lines).toContain('Service migrate belongs to a release that was rolled back, and does not run again');
+  expect(shop.lines).toContain(
+    'Service migrate belongs to a release that has failed or was rolled back, and does not run again',
+  );
   await expect(restart(shop.session(), ['migrate'], { deps: true })).rejects.toThrow('nestor compose up migrate');
   expect(job()).toBe(failed);
   await shop.up(withJob('migrate:2', 'web:2'));
@@ -115,6 +117,21 @@ it('runs no Job of a release that was rolled back on restart or start, until an 
   await start(shop.session(), ['migrate'], {});
   expect(new Set([failed, repeated, job()]).size).toBe(3);
   expect(await history()).toEqual(['1 deployed up', '2 failed up', '3 deployed up']);
+});
+
+it('withdraws the Job of a release that fails with --no-rollback, and starts services whose Job is missing', async () => {
+  const withJob = (image: string, web: string) =>
+    version(1, {
+      migrate: { image },
+      web: server(web, { depends_on: { migrate: { condition: 'service_completed_successfully' } } }),
+    });
+  await shop.up(withJob('migrate:1', 'web:1'));
+  await expect(shop.up(withJob('migrate:2', 'missing'), { rollback: false })).rejects.toThrow('rollback 1 --no-jobs');
+  await expect(restart(shop.session(), ['migrate'], { deps: true })).rejects.toThrow('nestor compose up migrate');
+  await back({ jobs: false });
+  shop.api.remove(resources.jobs, 'shop/migrate');
+  await start(shop.open(withJob('migrate:1', 'web:1'), {}, findProject), ['web'], {});
+  expect([shop.lines, await shop.list('Job')]).toEqual([['Service web unchanged'], []]);
 });
 
 it('returns to what ran before, if that was deployed without a release, and leaves other services alone', async () => {

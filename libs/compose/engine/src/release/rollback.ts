@@ -40,6 +40,7 @@ export function rollback(session: Session, options: RollbackOptions): Promise<vo
         ),
       ].map((line) => reporter.escape(line)),
       reliesOn: { from: liveDigest, to: record.digest },
+      question: dataOwners.length > 0 ? 'Roll back?' : undefined,
     }),
     apply: (_, facts) => submitRollback(session, options, facts),
   });

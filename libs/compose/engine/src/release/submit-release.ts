@@ -92,6 +92,14 @@ async function findOrCreate(
       reporter.say(`After it, ${reporter.escape(describeRelease(later))} has its turn`);
     return repeated;
   }
+  const ofCommit = unfinished.findLast(
+    ({ spec }) => spec.cancel === undefined && spec.git !== undefined && spec.git.commit === submission.git?.commit,
+  );
+  if (ofCommit !== undefined && content.flags.replace !== true)
+    reporter.warn(
+      undefined,
+      `${describeRelease(ofCommit)} has the same commit, but another author, or other images, variables or flags; this is a new release after it`,
+    );
   let cause = 'the project is too large for a Release';
   const packed = packContent(content);
   try {

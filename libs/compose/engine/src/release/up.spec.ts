@@ -83,8 +83,11 @@ it('refuses a domain that a service of another file has, unless it removes that 
   expect(await shop.list('Ingress')).toEqual(['ingress/site-domain']);
 });
 
-it('warns that a renamed service does not get the anonymous volume of its former name', async () => {
-  await shop.up(file({ postgres: db }));
+it.each([
+  ['another name', { postgres: db }],
+  ['a named volume in its place', { db: { ...db, volumes: ['data:/cache'] } }],
+])('warns that a service leaves its anonymous volume when it gets %s', async (_, services) => {
+  await shop.up(file(services));
   expect(shop.lines.filter((line) => line.includes('stays in the claim'))).toEqual([
     expect.stringContaining('db:/cache'),
   ]);

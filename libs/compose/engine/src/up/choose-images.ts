@@ -62,7 +62,7 @@ function findDeployedPins(existing: readonly LiveObject[], preferred: string, wa
   const own = collectPins([asJob(live)]).filter(([image]) => pins.has(image));
   if (!isWithdrawn(live)) return new Map([...pins, ...own]);
   if (own.some(([image]) => !current.has(image)))
-    warn(undefined, `the deployed image of ${preferred} is from a release that was rolled back`);
+    warn(undefined, `the deployed image of ${preferred} is from a release that has failed or was rolled back`);
   return pins;
 }
 

@@ -31,7 +31,7 @@ export function selectOrphans(
   return existing.filter((one) => services.includes(serviceOf(one)) && !gone.includes(one));
 }
 
-/** An anonymous volume belongs to the name of its service. So a renamed database starts empty, which looks like lost data. */
+/** A database that gets another name, or a named volume instead of its anonymous one, starts empty. That looks like lost data. */
 export function reportLeftVolumes(
   plan: Plan,
   existing: readonly LiveObject[],
@@ -39,14 +39,14 @@ export function reportLeftVolumes(
   warn: Warn,
 ): void {
   const planned = volumesByClaim(plan.objects);
+  const written = plan.services.map(({ workload }) => serviceOf(workload));
+  const ending = existing.filter((one) => hasPods(one) && (gone.includes(one) || written.includes(serviceOf(one))));
   for (const [claim, volume] of volumesByClaim(existing)) {
-    const isOfRemoved = gone.some(
-      (one) => hasPods(one) && uses(one, { kind: 'PersistentVolumeClaim', metadata: { name: claim } }),
-    );
-    if (isOfRemoved && claim === anonymousClaimName(volume) && !planned.has(claim))
+    const wasMounted = ending.some((one) => uses(one, { kind: 'PersistentVolumeClaim', metadata: { name: claim } }));
+    if (wasMounted && claim === anonymousClaimName(volume) && !planned.has(claim))
       warn(
         undefined,
-        `the data of the anonymous volume ${volume} stays in the claim ${claim}, and only a service with that name gets it again`,
+        `the anonymous volume ${volume} is no longer mounted; its data stays in the claim ${claim}, and is not copied`,
       );
   }
 }
