@@ -52,6 +52,8 @@ function checkPaths(root: string): void {
 
 function unitText(role: Role, root: string, environmentFile: string, selinux: string): string {
   const command = role === 'server' ? 'server' : 'node';
+  // A server's supervisor is mostly idle, and each further malloc arena would hold freed memory back.
+  const malloc = role === 'server' ? 'Environment=MALLOC_ARENA_MAX=1\n' : '';
   return `# Written by nestor ${command}. Put changes into a drop-in: systemctl edit nestor-${role}
 [Unit]
 Description=Nestor ${role}
@@ -64,7 +66,7 @@ StartLimitIntervalSec=0
 Type=exec
 Environment="NESTOR_HOME=${root}"
 Environment=${restartVariable}=true
-EnvironmentFile=-${environmentFile}
+${malloc}EnvironmentFile=-${environmentFile}
 ExecStart="${process.execPath}" "${nestorProgram}" ${command} run
 ${selinux}Restart=always
 RestartSec=2
