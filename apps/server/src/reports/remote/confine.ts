@@ -29,7 +29,10 @@ export async function confine(
   const own = wanted.filter((data) => isOwnData(data, { namespace, since: Date.parse(createdAt) }));
   if (own.length === 1) return { ...options, volume: own[0]?.volume };
   if (own.length > 1) {
-    const choices = own.map(({ volume, deletedAt }) => (deletedAt ? `${volume} (deleted ${deletedAt})` : volume));
+    const choices = own.map(
+      ({ volume, kind, deletedAt }) =>
+        `${volume} (${kind} data, ${deletedAt ? `deleted at ${deletedAt}` : 'kept from earlier, for example by volume migrate'})`,
+    );
     throw new UserError(`several deleted claims had the name ${claim}; choose with --volume: ${choices.join(', ')}`);
   }
   const command = `nestor volume undelete ${claim}`;

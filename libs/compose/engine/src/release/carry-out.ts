@@ -5,11 +5,8 @@ import { ApiError, formatTime, UserError } from '#machinery';
 import { type Snapshot, takeSnapshot } from '../control/snapshot';
 import { isRunningJob } from '../control/workload-control';
 import { hasPods, isClaim, type LiveObject, serviceOf } from '../state/project-objects';
-import { podStateOf } from '../state/pod-state';
 import { listRecords, type ReleaseRecord } from '../state/records';
 import { listReleaseObjects, type LiveRelease } from '../state/release-objects';
-import { hasStamp } from '../state/revisions';
-import { selectPods } from '../state/service-state';
 import { type ApiSession } from '../state/session';
 import { type Content } from './content';
 import { openVariableRollout } from './edit-variable';
@@ -148,7 +145,6 @@ class ReleaseRun {
   private async recordSuccess(content: Content): Promise<StatusChange> {
     const { objects } = this.session;
     const [after, records] = await Promise.all([takeSnapshot(objects), listRecords(objects)]);
-    this.reportRestarts(after);
     const status = judge(objects, after);
     const last = records.at(-1);
     const isForced = content.type === 'files' && content.flags.forceRecreate === true;
@@ -159,20 +155,6 @@ class ReleaseRun {
       return { phase: 'Unchanged', number: null };
     const record = await this.recorder.record(records, after, status);
     return { phase: 'Deployed', number: record?.number ?? null };
-  }
-
-  /** A service without a health check counts as running between its crashes. */
-  private reportRestarts({ owned, pods }: Snapshot): void {
-    const { objects, reporter } = this.session;
-    const startedAt = this.journal.status.rollout?.startedAt ?? '';
-    for (const workload of owned.filter((one) => hasStamp(one, this.job.id) && one.kind !== 'Job')) {
-      const newPods = selectPods(workload, pods).filter(
-        ({ metadata }) => (metadata?.creationTimestamp ?? '') >= startedAt,
-      );
-      const name = serviceOf(workload);
-      if (newPods.some((pod) => podStateOf(pod, objects.clock.now()).restarts > 0))
-        reporter.warn(undefined, `${name} has exited and restarted during the release; check it with nestor why`);
-    }
   }
 
   private end(change: StatusChange): Promise<void> {

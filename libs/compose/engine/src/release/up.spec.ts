@@ -121,6 +121,19 @@ it('takes a claim that was undeleted, and no other claim that is not its own', a
   expect(await shop.list('PersistentVolumeClaim')).toContain('persistentvolumeclaim/undeleted');
 });
 
+it('warns of a new version that has restarted, although it runs at the end', async () => {
+  const list = shop.api.client.list.bind(shop.api.client);
+  jest.spyOn(shop.api.client, 'list').mockImplementation((resource, options) => {
+    for (const { metadata } of shop.api.list(resources.pods))
+      shop.api.edit(resources.pods, `shop/${metadata!.name}`, ({ status }) => {
+        Object.assign(status!.containerStatuses![0]!, { restartCount: 1 });
+      });
+    return list(resource, options);
+  });
+  await shop.up(file({ web: { ...web, image: 'web:2' }, db }));
+  expect(shop.lines.filter((line) => line.includes('has exited'))).toEqual([expect.stringContaining('Warning: web')]);
+});
+
 it('repairs the selector of a Service that somebody has edited', async () => {
   const selector = () => shop.api.get(resources.services, 'shop/web')!.spec!.selector;
   const wanted = selector();

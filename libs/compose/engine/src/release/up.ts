@@ -1,4 +1,4 @@
-import { type Service } from '#api';
+import { resources, type Service } from '#api';
 import { digestOf, objectId, type Project, type ServicePlan } from '#compose';
 import { describeRelease, findCurrent, isFinished } from '#compose/releases';
 import { type Pins } from '#images/pins';
@@ -9,6 +9,7 @@ import { canRoll } from '../control/workload-control';
 import { whileHoldingVersions } from '../state/held-versions';
 import { addDigests } from '../state/image-facts';
 import { Observer } from '../state/observer';
+import { type LivePod, podStateOf } from '../state/pod-state';
 import { isClaim, isCurrent, isScheduled, isWorkload, serviceOf } from '../state/project-objects';
 import { listRecords, type ReleaseRecord } from '../state/records';
 import { listUnfinishedReleases } from '../state/release-objects';
@@ -51,10 +52,10 @@ export async function up(session: Session, project: Project, request: UpRequest)
   if (!isRemote) await rollOutWithoutRelease(session, prepared);
   else if (isAtRest(session, prepared, records)) release = reportUnchanged(session, prepared);
   else release = await submitUp(session, prepared, plan, git);
-  const replicas = await listReplicas(session);
-  if (release?.phase === 'Deployed')
-    for (const name of new Set(replicas.filter(({ State }) => State === 'restarting').map(({ Service }) => Service)))
-      session.reporter.warn(undefined, `${name} has exited, and is restarting; check it with nestor why`);
+  const [replicas] = await Promise.all([
+    listReplicas(session),
+    release?.phase === 'Deployed' ? reportRestarts(session, plan) : undefined,
+  ]);
   const domains = hostsOf(prepared.content.objects);
   return { project: project.name, namespace: objects.namespace, release, plan, replicas, domains };
 }
@@ -185,6 +186,18 @@ function reportDowngrades({ reporter }: Session, prepared: PreparedUp, records: 
         `${serviceOf(live)} returns to its image of release ${earlier.number}, which may not be able to read the data that it has written since`,
       );
   }
+}
+
+/** A service without a health check counts as running between its crashes, so the release may not have noticed them. */
+async function reportRestarts({ objects, reporter }: Session, plan: ReleasePlan): Promise<void> {
+  const pods = await objects.list(resources.pods);
+  const hasExited = (pod: LivePod): boolean => {
+    const { state, restarts } = podStateOf(pod, objects.clock.now());
+    return !pod.metadata?.deletionTimestamp && (state === 'restarting' || restarts > 0);
+  };
+  for (const { service } of plan.services.filter(({ action }) => action === 'create' || action === 'replace'))
+    if (pods.some((pod) => serviceOf(pod) === service && hasExited(pod)))
+      reporter.warn(undefined, `${service} has exited since this release started it; check it with nestor why`);
 }
 
 function reportUnchanged({ reporter }: Session, { content }: PreparedUp): ReleaseOutcome {
