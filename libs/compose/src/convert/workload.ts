@@ -129,7 +129,8 @@ function jobSpecOf(context: ServiceContext, { metadata, spec }: Required<PodTemp
   const { when, maxAttempts } = restartPolicyOf(service);
   const replicas = replicasOf(service);
   if (when === 'always') context.warn('restart', 'the service runs as a Job, which restarts it only after a failure');
-  if (service.deploy?.update_config) context.warn('deploy.update_config', 'it has no effect on a Job');
+  if (Object.keys(service.deploy?.update_config ?? {}).some((key) => key !== 'failure_action'))
+    context.warn('deploy.update_config', 'apart from failure_action, it has no effect on a Job');
   const isRestarted = when === 'on-failure' || when === 'always';
   // Without `up`, nothing waits for the dependencies, so the Job tries again until they are there.
   const mayStartEarly = !target.isManaged && Object.keys(dependenciesOf(service)).length > 0;

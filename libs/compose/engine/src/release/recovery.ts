@@ -125,18 +125,14 @@ export class ReleaseRecovery {
     const isPaused =
       this.job.spec.cancel === undefined && this.content !== undefined && this.content.flags.rollback !== false;
     const owners = selectChangedDataOwners(now, manifests).map(serviceOf).join(', ');
-    return [
-      ...(isPaused
-        ? ['The release has not returned by itself, because a service has failure_action: pause or continue.']
-        : []),
-      afterServiceFailure,
-      ...(owners
-        ? [
-            `A rollback also takes back the image of ${owners}, whose earlier version may not be able to read the data now.`,
-          ]
-        : []),
-      `Return to the last release that worked with: ${rollback}`,
-    ].join('\n');
+    const reason = 'The release has not returned by itself, because a service has failure_action: pause or continue.';
+    const advice = owners
+      ? [
+          `The earlier image of ${owners} may not be able to read the data now. To keep the new one, undo your other changes in the files, and run: nestor compose up`,
+          `Only if the earlier image can read the data, return to the last release that worked with: ${rollback}`,
+        ]
+      : [`Return to the last release that worked with: ${rollback}`];
+    return [...(isPaused ? [reason] : []), afterServiceFailure, ...advice].join('\n');
   }
 
   /** What runs is no earlier release, so it gets a record of its own. Later failures then return to this one. */

@@ -171,6 +171,12 @@ describe('a service that has run another image on its volume', () => {
     expect(container('db').image).toBe('db:1');
   });
 
+  it('is named in the advice after a failure that does not return', async () => {
+    await expect(shop.up(withData('db:2', afterDb('missing')), { rollback: false })).rejects.toThrow(
+      /earlier image of db may not .* nestor compose up\nOnly if the earlier image can/,
+    );
+  });
+
   it('is warned of by an up that takes it back to the earlier image, and not by the upgrade', async () => {
     const warnings = () => shop.lines.filter((line) => line.includes('may not be able to read'));
     await shop.up(withData('db:2', afterDb('web:1')));
