@@ -87,6 +87,7 @@ describe('releases on a server', () => {
     const status = () =>
       lab.as('ann', `kubectl get release ${name.name} -o jsonpath='{.status.phase} {.status.failure}'`);
     await eventually(async () => expect(await status()).toMatch(/^Failed .*bob has been removed/));
+    await expect(lab.compose('ann', 'restart migrate')).rejects.toThrow('belongs to a release that has failed');
     await lab.expectServed('two');
   });
 

@@ -43,6 +43,7 @@ describe('releases that have not finished in a backup', () => {
       if ((await readMigrations()).length > migrations.length) return;
       expect(await lab.as('ann', 'kubectl get job migrate')).toMatch(/Failed|Complete|Suspended/);
     }, START_MS / 4);
+    expect(await lab.compose('ann', 'start')).toContain('migrate belongs to a release that has failed');
     expect(await readMigrations()).toEqual(migrations);
     await lab.expectServed('one');
     expect(await lab.listReleases()).toMatchObject([

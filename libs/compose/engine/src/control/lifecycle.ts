@@ -6,10 +6,19 @@ import { findDataAtRisk } from '../state/container-data';
 import { recordNodePaths } from '../state/node-paths';
 import { Observer } from '../state/observer';
 import { splitByService } from '../state/pod-members';
-import { hasPods, isScheduled, isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
+import {
+  hasPods,
+  isScheduled,
+  isWorkload,
+  type LiveObject,
+  type ProjectObjects,
+  serviceOf,
+} from '../state/project-objects';
+import { listRecords } from '../state/records';
+import { listReleaseObjects, type LiveRelease } from '../state/release-objects';
 import { checkServiceNames } from '../state/replicas';
 import { describeClaimDeletions } from '../state/retained-data';
-import { dependsOnAnnotation, renewPods } from '../state/revisions';
+import { dependsOnAnnotation, hasStamp, renewPods } from '../state/revisions';
 import { planDialog, type Session } from '../state/session';
 import {
   checkWholePods,
@@ -77,7 +86,9 @@ export async function start(session: Session, named: Named, options: WaitOptions
     throw new UserError(`${selection.objects.project} has no container to start; nestor compose up creates them`);
   const blocked = findBlocked(selection, [...services]);
   const startable = [...services].filter((one) => !blocked.has(one));
-  await startServices(withoutWithdrawnJobs({ ...selection, services: startable }, named), options, (one) => [one]);
+  await startServices(await withoutWithdrawnJobs({ ...selection, services: startable }, named), options, (one) => [
+    one,
+  ]);
   await suspendSchedules(selection, false);
   const [problem] = blocked.values();
   if (problem !== undefined) throw new UserError(`${problem}; nestor compose up creates it`);
@@ -120,7 +131,7 @@ async function collectRestart(session: Session, named: Named, options: RestartOp
   for (const service of options.deps ? services : [])
     for (const other of selection.project?.selected.map(labelValue) ?? [])
       if (findDependencies(selection, other).some((one) => one.restart && one.name === service)) services.add(other);
-  const all = withoutWithdrawnJobs({ ...selection, services: [...services] }, named);
+  const all = await withoutWithdrawnJobs({ ...selection, services: [...services] }, named);
   const workloads = selectWorkloads(all).filter((one) => servicesIn(one).length > 0);
   // On a developer's cluster, replicas restart together, as in Docker.
   const isProduction = session.cluster.local?.isServer !== false;
@@ -222,8 +233,13 @@ async function select(session: Session, named: Named): Promise<Selection> {
 }
 
 /** Leaves out the withdrawn Jobs, so their dependents do not wait for them either. @throws UserError if one of them is named */
-function withoutWithdrawnJobs(selection: Selection, named: Named): Selection {
-  const withdrawn = selectWorkloads(selection).filter(isWithdrawn).flatMap(servicesIn);
+async function withoutWithdrawnJobs(selection: Selection, named: Named): Promise<Selection> {
+  const jobs = selectWorkloads(selection).filter(({ kind }) => kind === 'Job');
+  const mayHaveReleases = jobs.length > 0 && selection.cluster.local?.isServer !== false;
+  const abandoned = mayHaveReleases ? await listAbandonedReleases(selection.objects) : [];
+  const withdrawn = jobs
+    .filter((job) => isWithdrawn(job) || abandoned.some(({ metadata }) => hasStamp(job, metadata?.uid)))
+    .flatMap(servicesIn);
   for (const name of withdrawn) {
     const reason = `${name} belongs to a release that has failed or was rolled back`;
     if (named.map(labelValue).includes(name))
@@ -231,6 +247,15 @@ function withoutWithdrawnJobs(selection: Selection, named: Named): Selection {
     selection.reporter.say(`Service ${reason}, and does not run again`);
   }
   return { ...selection, services: selection.services.filter((one) => !withdrawn.includes(one)) };
+}
+
+/** The releases that could not withdraw their Jobs themselves: a restore has interrupted them, or their author was removed. */
+async function listAbandonedReleases(objects: ProjectObjects): Promise<LiveRelease[]> {
+  const [records, releases = []] = await Promise.all([listRecords(objects), listReleaseObjects(objects)]);
+  return releases.filter(({ metadata, status }) => {
+    const lacksRecord = status?.number !== undefined && !records.some(({ id }) => id === metadata?.uid);
+    return status?.phase === 'Interrupted' || (status?.phase === 'Failed' && lacksRecord);
+  });
 }
 
 /** The workloads of the services, with their port forwarders. */
