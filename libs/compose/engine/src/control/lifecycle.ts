@@ -2,23 +2,17 @@
 import { dependenciesOf, labelValue, type Project, type Service, type ServicePlan } from '#compose';
 import { UserError } from '#machinery';
 import { NotConfirmedError, type Plan, type PlanFlags, runPlan } from '#plans';
+import { isAbandoned } from '../state/abandoned-jobs';
 import { findDataAtRisk } from '../state/container-data';
 import { recordNodePaths } from '../state/node-paths';
 import { Observer } from '../state/observer';
 import { splitByService } from '../state/pod-members';
-import {
-  hasPods,
-  isScheduled,
-  isWorkload,
-  type LiveObject,
-  type ProjectObjects,
-  serviceOf,
-} from '../state/project-objects';
+import { hasPods, isScheduled, isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
 import { listRecords } from '../state/records';
-import { listReleaseObjects, type LiveRelease } from '../state/release-objects';
+import { listReleaseObjects } from '../state/release-objects';
 import { checkServiceNames } from '../state/replicas';
 import { describeClaimDeletions } from '../state/retained-data';
-import { dependsOnAnnotation, hasStamp, renewPods } from '../state/revisions';
+import { dependsOnAnnotation, renewPods } from '../state/revisions';
 import { planDialog, type Session } from '../state/session';
 import {
   checkWholePods,
@@ -236,10 +230,10 @@ async function select(session: Session, named: Named): Promise<Selection> {
 async function withoutWithdrawnJobs(selection: Selection, named: Named): Promise<Selection> {
   const jobs = selectWorkloads(selection).filter(({ kind }) => kind === 'Job');
   const mayHaveReleases = jobs.length > 0 && selection.cluster.local?.isServer !== false;
-  const abandoned = mayHaveReleases ? await listAbandonedReleases(selection.objects) : [];
-  const withdrawn = jobs
-    .filter((job) => isWithdrawn(job) || abandoned.some(({ metadata }) => hasStamp(job, metadata?.uid)))
-    .flatMap(servicesIn);
+  const [releases = [], records = []] = mayHaveReleases
+    ? await Promise.all([listReleaseObjects(selection.objects), listRecords(selection.objects)])
+    : [];
+  const withdrawn = jobs.filter((job) => isWithdrawn(job) || isAbandoned(job, releases, records)).flatMap(servicesIn);
   for (const name of withdrawn) {
     const reason = `${name} belongs to a release that has failed or was rolled back`;
     if (named.map(labelValue).includes(name))
@@ -247,15 +241,6 @@ async function withoutWithdrawnJobs(selection: Selection, named: Named): Promise
     selection.reporter.say(`Service ${reason}, and does not run again`);
   }
   return { ...selection, services: selection.services.filter((one) => !withdrawn.includes(one)) };
-}
-
-/** The releases that could not withdraw their Jobs themselves: a restore has interrupted them, or their author was removed. */
-async function listAbandonedReleases(objects: ProjectObjects): Promise<LiveRelease[]> {
-  const [records, releases = []] = await Promise.all([listRecords(objects), listReleaseObjects(objects)]);
-  return releases.filter(({ metadata, status }) => {
-    const lacksRecord = status?.number !== undefined && !records.some(({ id }) => id === metadata?.uid);
-    return status?.phase === 'Interrupted' || (status?.phase === 'Failed' && lacksRecord);
-  });
 }
 
 /** The workloads of the services, with their port forwarders. */

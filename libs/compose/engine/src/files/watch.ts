@@ -4,8 +4,8 @@ import { execInPod } from '#client/streams';
 import {
   ComposeError,
   digestOf,
-  labelValue,
   isWithin,
+  labelValue,
   positionOf,
   type Project,
   type Service,
