@@ -102,6 +102,13 @@ it.each([
   expect(idsIn([pod({ state: { waiting: { reason, message } } })])).toEqual([id]);
 });
 
+it.each([
+  ['sh: serve: not found', 'command-not-found'],
+  ['serve: error while loading shared libraries: libm.so.6: Permission denied', 'container-crashes'],
+])('explains the exit code 127 after "%s"', (line, id) => {
+  expect(idsIn([pod({ ...crashing, lastState: { terminated: { exitCode: 127 } } })], [line])).toEqual([id]);
+});
+
 describe('probes', () => {
   const probed = { ports: [{ containerPort: 8080 }], readinessProbe: { httpGet: { port: 8080 } } };
 

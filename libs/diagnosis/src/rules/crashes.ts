@@ -94,15 +94,17 @@ function memoryProblem({ container, field }: Pick<ContainerInPod, 'container' | 
   );
 }
 
-/** What the exit code alone says. Shells exit with 127 and 126 if they cannot run a command. */
-function exitProblem(subject: ContainerInPod, exitCode: number): RuleResult {
+/** What the exit code says. Shells exit with 127 and 126 if they cannot run a command, and the dynamic linker with 127 too. */
+function exitProblem(subject: ContainerInPod, exitCode: number, lines: readonly string[]): RuleResult {
   const {
     container: { name: container },
     field,
     isInit,
   } = subject;
   if (exitCode === 0) return problem('container-exits', { container }, { field: [...field, 'command'] });
-  if (exitCode === 127) return problem('command-not-found', { container }, { field: [...field, 'command'] });
+  const lacksLibrary = lines.some((line) => line.includes('error while loading shared libraries'));
+  if (exitCode === 127 && !lacksLibrary)
+    return problem('command-not-found', { container }, { field: [...field, 'command'] });
   if (exitCode === 126) return problem('command-not-executable', { container }, { field: [...field, 'command'] });
   return problem(
     isInit ? 'init-container-fails' : 'container-crashes',
@@ -143,7 +145,7 @@ type Explanation = Pick<LoggedProblem, 'found'> & Partial<LoggedProblem>;
 
 function exitCause(context: Context, subject: ContainerInPod, lines: readonly string[], exitCode: number): Explanation {
   const { view } = context;
-  const general = exitProblem(subject, exitCode);
+  const general = exitProblem(subject, exitCode, lines);
   const inCommand = splitScriptProblem(subject) ?? (exitCode === 0 ? undefined : lineEndingProblem(view, subject));
   if (inCommand !== undefined) return { found: inCommand };
   // Some clients print an error and exit with 0.
