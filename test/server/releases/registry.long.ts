@@ -81,6 +81,8 @@ describe('releases of an image from a registry, out of a Git repository', () => 
     );
     expect(await readDeployedImage()).toBe(`${IMAGE}@${second}`);
     await lab.expectServed('second');
+    for (const command of ['up --pull always', 'up'])
+      expect(await lab.compose('ann', command, site('changed'))).toContain('Service web unchanged');
 
     await push('third');
     await lab.compose('ann', 'rollback');

@@ -260,9 +260,10 @@ export class Convergence {
     if (isForced || hasSyncedFiles(live) || (before && now && before !== now)) return true;
     if (contradictsPins(live, this.pinsOf(service))) return true;
     const deployedImages = Object.entries(readImageFacts(live) ?? {});
-    const hasMovedTag = deployedImages.some(
-      ([image, { digest }]) => (service.images?.[image]?.digest ?? digest) !== digest,
-    );
+    const hasMovedTag = deployedImages.some(([image, deployed]) => {
+      const { digest = deployed.digest, uploadId = deployed.uploadId } = service.images?.[image] ?? {};
+      return digest !== deployed.digest || uploadId !== deployed.uploadId;
+    });
     const isReplacedJob = this.request.flags.replace === true && live.kind === 'Job' && !this.hasEndedJob(service);
     if (hasMovedTag || isReplacedJob) return true;
     const policy = live.spec?.template.metadata?.annotations?.[restartAnnotation];

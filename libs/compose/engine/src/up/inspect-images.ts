@@ -1,14 +1,24 @@
 // A node reads the images of a remote cluster, because only nodes have its mirrors, logins and uploads.
 import { randomBytes } from 'node:crypto';
-import { isReplicated, objectId, type Project, roleLabel, type ServicePlan, type Target, type Warn } from '#compose';
+import {
+  isReplicated,
+  labelValue,
+  objectId,
+  type Project,
+  roleLabel,
+  type ServicePlan,
+  type Target,
+  type Warn,
+} from '#compose';
 import { inspectAnnotation, type Pins, readInspection, taggedName } from '#images/pins';
 import { errorMessage, getOrCreate, hasReason, UserError } from '#machinery';
 import { isPodTerminal } from '#pods';
+import { servicesIn } from '../control/removal';
 import { unmountedPaths } from '../state/container-data';
 import { containersOf, type ImageFacts, type ImageFactsByName, readImageFacts } from '../state/image-facts';
 import { type Observer } from '../state/observer';
 import { type LivePod } from '../state/pod-state';
-import { type LiveObject, type ProjectObjects } from '../state/project-objects';
+import { asJob, hasPods, type LiveObject, type ProjectObjects } from '../state/project-objects';
 import { VolumeCopier } from './copy-volumes';
 import { memberNames, withGuests } from './up-flags';
 
@@ -28,6 +38,19 @@ interface InspectionRequest {
   readonly existing: readonly LiveObject[];
   /** The version of each uploaded image that new pods get. */
   readonly uploads: Pins;
+  /** The images that `--pull always` looks up again. */
+  readonly pulled: ReadonlySet<string>;
+}
+
+/**
+ * Whether `--pull always` has to stay in the service's pod template. That holds for a service of an earlier version, which has no
+ * digest to compare with, and for a service whose pods have that policy already, because a change of it would replace them.
+ */
+export function pullsThroughPods(service: string, existing: readonly LiveObject[]): boolean {
+  const live = existing.find((one) => hasPods(one) && servicesIn(one).includes(labelValue(service)));
+  if (live === undefined) return false;
+  const containers = containersOf(asJob(live).spec?.template);
+  return readImageFacts(live) === undefined || containers.some(({ imagePullPolicy }) => imagePullPolicy === 'Always');
 }
 
 /** What the deployed workloads have recorded. A service of an earlier version has nothing, and so stays as it is until it is replaced. */
@@ -83,7 +106,8 @@ export class ImageInspector {
   async inspect(services: readonly ServicePlan[], deployed: FactsByService): Promise<FactsByService> {
     const searches = services.map(async (service) => {
       const known = [deployed.get(service.name), ...deployed.values()];
-      const found = containersOf(service.workload.spec?.template).map(async ({ image = '', imagePullPolicy }) => {
+      const found = containersOf(service.workload.spec?.template).map(async ({ image = '', ...container }) => {
+        const imagePullPolicy = this.request.pulled.has(image) ? 'Always' : container.imagePullPolicy;
         const uploadId = this.request.uploads.get(taggedName(image) ?? '');
         const mayHaveMoved = imagePullPolicy === 'Always' && uploadId === undefined;
         const earlier = known

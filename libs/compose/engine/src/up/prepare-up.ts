@@ -1,11 +1,11 @@
 // The part of `up` that needs the files and the builder. It changes no service.
 import { type Deployment, resources } from '#api';
 import { type Plan, type Project, type Target, type Warn } from '#compose';
-import { imageNamesOf, type Pins, readPins, uploadedImages } from '#images/pins';
+import { imageNamesOf, type Pins, readPins, taggedName, uploadedImages } from '#images/pins';
 import { ApiError, ignoring, UserError } from '#machinery';
 import { declaredDependencies } from '../control/lifecycle';
 import { formatServices, selectAnonymousVolumes } from '../control/removal';
-import { readImageFacts } from '../state/image-facts';
+import { containersOf, readImageFacts } from '../state/image-facts';
 import { findNodePaths } from '../state/node-paths';
 import { Observer, ServiceFailure } from '../state/observer';
 import { type LivePod } from '../state/pod-state';
@@ -25,6 +25,7 @@ import {
   applyImageFacts,
   type FactsByService,
   ImageInspector,
+  pullsThroughPods,
   readDeployedFacts,
   withDeployedDeclarations,
 } from './inspect-images';
@@ -78,16 +79,19 @@ interface ImagePlan extends BuiltImages {
 export async function prepareUp(session: Session, given: Project, flags: UpRequest): Promise<PreparedUp> {
   const { cluster, objects } = session;
   const { warn } = session.reporter;
-  const project = withFlags(given, flags, cluster.local !== undefined);
   const facts = await readCluster(session, flags);
   const { existing, target, releases, uploads } = facts;
+  // What a release has deployed keeps its volumes, also in an `up` that is no release.
+  const usesImageFacts = (releases !== undefined && !target.isSimulated) || existing.some(readImageFacts);
+  const looksUpTags = usesImageFacts && flags.pull === 'always' && flags.oneOff === undefined;
+  const pullsFirst = (name: string): boolean =>
+    cluster.local !== undefined || (looksUpTags && !pullsThroughPods(name, existing));
+  const project = withFlags(given, flags, pullsFirst);
   const request = { ...flags, leavesDeployed: flags.oneOff !== undefined && releases !== undefined };
   const dependencies = declaredDependencies(project);
   const goneFrom = (plan: Plan): LiveObject[] => findGone(objects, { ...plan, dependencies, flags: request }, existing);
   const planner = new Planner({ ...facts, project, warn, objects, request, findGone: goneFrom });
   const preparation = { ...facts, session, project, request, planner };
-  // What a release has deployed keeps its volumes, also in an `up` that is no release.
-  const usesImageFacts = (releases !== undefined && !target.isSimulated) || existing.some(readImageFacts);
   const {
     plan,
     pins,
@@ -231,19 +235,28 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
     uploads: latest,
     flags: request,
   });
+  const notBuilt = withGuests(services).filter(({ build }) => build === undefined);
+  const pulled = new Set(request.pull === 'always' ? notBuilt.flatMap(({ container }) => container.image ?? []) : []);
   const isPulled = ({ workload }: PlannedService): boolean =>
-    workload.spec?.template.spec?.containers.some(({ imagePullPolicy }) => imagePullPolicy === 'Always') === true;
+    containersOf(workload.spec?.template).some(
+      ({ image = '', imagePullPolicy }) => imagePullPolicy === 'Always' || pulled.has(image),
+    );
   const outdated = services.filter((service) => {
     if (request.oneOff !== undefined)
       return service.name !== request.oneOff && convergence.findLive(service) === undefined;
     return convergence.replaces(service) || (deployed.has(service.name) && isPulled(service));
   });
-  const kept = outdated.flatMap((one) =>
-    convergence.keepsVersions(one) ? [...readPins(convergence.findLive(one)?.spec?.template)] : [],
-  );
+  const readLivePins = (service: PlannedService): Pins => readPins(convergence.findLive(service)?.spec?.template);
+  const kept = outdated
+    .filter((one) => convergence.keepsVersions(one))
+    .flatMap((one) => [...readLivePins(one)])
+    .filter(([name]) => ![...pulled].some((image) => taggedName(image) === name));
+  const staying = services.filter((one) => !outdated.includes(one) && one.workload.kind !== 'Job');
+  if (request.build !== false && !keepsDeployedImages(request))
+    for (const service of staying) reportNewerUploads(service.name, readLivePins(service), latest, chosen.pins, warn);
   const uploads = new Map([...latest, ...kept, ...chosen.pins]);
   const observer = new Observer(session, request.waitTimeout * 1000);
-  const inspector = new ImageInspector({ objects, observer, warn, existing, uploads });
+  const inspector = new ImageInspector({ objects, observer, warn, existing, uploads, pulled });
   const read = await inspector.inspect(outdated, deployed).catch((error: unknown) => {
     if (error instanceof ApiError && error.code >= 500) throw new UserError(`${error.message}. No service was changed`);
     throw error instanceof ServiceFailure
@@ -262,6 +275,13 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
       );
   }
   return { ...chosen, plan: await planner.plan(chosen, fromImages), facts };
+}
+
+/** Docker Compose would replace the service, but on a shared cluster the latest upload may be somebody else's. */
+function reportNewerUploads(service: string, running: Pins, latest: Pins, built: Pins, warn: Warn): void {
+  for (const [image, id] of running)
+    if (!built.has(image) && (latest.get(image) ?? id) !== id)
+      warn(undefined, `${service} keeps an earlier upload of ${image}; add --pull always to take the latest`);
 }
 
 function toPlannedService(service: Plan['services'][number], facts: FactsByService | undefined): PlannedService {

@@ -83,12 +83,19 @@ export function checkFlags(project: Project, named: readonly string[], { scale, 
       throw new UserError(`${name} cannot have ${replicas} replicas with one container_name; remove that key`);
 }
 
-/** Applies `--scale` and `--pull`. On the local cluster `up` pulls by itself, so that the flag replaces no service. */
-export function withFlags(project: Project, { scale, pull }: UpOptions, isLocal: boolean): Project {
+/**
+ * Applies `--scale` and `--pull`.
+ * @param pullsFirst whether `up` pulls the service's image by itself. Its pods then keep their policy, so the flag alone replaces none.
+ */
+export function withFlags(
+  project: Project,
+  { scale, pull }: UpOptions,
+  pullsFirst: (name: string) => boolean,
+): Project {
   const entries = Object.entries(project.services).map(([name, service]) => {
     const replicas = scale?.get(name);
     const isScaled = replicas !== undefined && replicas !== (service.scale ?? service.deploy?.replicas ?? 1);
-    const setsPolicy = pull !== undefined && !service.build && (!isLocal || service.pull_policy === 'always');
+    const setsPolicy = pull !== undefined && !service.build && (!pullsFirst(name) || service.pull_policy === 'always');
     return [
       name,
       { ...service, ...(isScaled && { scale: replicas }), ...(setsPolicy && { pull_policy: pull }) },
