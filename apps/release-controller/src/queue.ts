@@ -78,7 +78,7 @@ function findEnding(
   const successor = later.findLast((one) => one.spec.replaces === true && one.spec.cancel === undefined);
   if (successor !== undefined)
     return { phase: 'Replaced', message: `This release was replaced by ${describeRelease(successor)}.` };
-  if (spec.cancel !== undefined && !mustCleanUp)
-    return { phase: 'Cancelled', message: 'This release was cancelled before it started, and changed nothing.' };
-  return undefined;
+  if (spec.cancel === undefined || mustCleanUp) return undefined;
+  const reason = spec.cancel === 'down' ? ' Somebody is taking the project down.' : '';
+  return { phase: 'Cancelled', message: `This release was cancelled before it started, and changed nothing.${reason}` };
 }

@@ -93,7 +93,7 @@ describe('releases on a server', () => {
 
   it('replaces a migration that hangs, and cancels a release', async () => {
     const hanging = lab.start('ann', 'up', withMigration('five', untilReleased('five')));
-    await hanging.printed(/Service migrate is running/);
+    await hanging.printed(/migrate of an earlier release is still running[^]*Service migrate is running/);
     const successor = lab.start('ann', 'up --replace', withMigration('six', untilReleased('six')));
     await successor.printed(/Service migrate is running/);
     expect([await hanging.exitCode, hanging.output]).toEqual([
@@ -159,5 +159,45 @@ describe('releases on a server', () => {
     expect(await lab.as('ann', 'kubectl get releases -o name')).toBe(before);
     await lab.compose('ann', 'down');
     expect(await lab.as('ann', 'kubectl get releases,deployments -o name')).toBe('');
+  });
+
+  onlyInLongRun(() => {
+    it('takes a newer upload with --pull always, and replaces no other service for that flag', async () => {
+      const sleeper = (image: string) => ({
+        image,
+        restart: 'always',
+        stop_grace_period: '1s',
+        command: ['sleep', '9999'],
+      });
+      const services = { db: sleeper('app'), tool: sleeper('tool') };
+      await lab.upload('tool');
+      await lab.compose('ann', 'up', services);
+      for (const [version, flags] of [
+        ['second', ''],
+        ['third', ' --no-build'],
+      ]) {
+        await lab.upload('tool', {}, version);
+        expect(await lab.compose('ann', 'up', services)).toContain('tool keeps an earlier upload');
+        expect(await lab.compose('ann', `up --pull always${flags}`, services)).toContain('Service db unchanged');
+        expect(await lab.compose('ann', 'exec -T tool cat /version')).toBe(version);
+        expect(await lab.compose('ann', 'up', services)).not.toMatch(/Warning|replaced/);
+      }
+      await lab.compose('ann', 'down');
+    });
+
+    it('stops a down when a colleague begins a release meanwhile', async () => {
+      const slowToStop = withMigration('early', untilReleased('early'));
+      slowToStop.migrate.stop_grace_period = '20s';
+      await lab.addUser('eve');
+      const early = lab.start('ann', 'up', slowToStop);
+      await early.printed(/Service migrate is running/);
+      const down = lab.start('ann', 'down');
+      await down.printed(/Cancelling release/);
+      const late = lab.start('eve', 'up', withMigration('late', untilReleased('late')));
+      expect([await down.exitCode, down.output]).toEqual([1, expect.stringMatching(/of eve has begun meanwhile/)]);
+      await lab.compose('ann', 'down');
+      expect([await early.exitCode, await late.exitCode]).toEqual([1, 1]);
+      expect(await lab.as('ann', 'kubectl get releases,deployments,jobs -o name')).toBe('');
+    });
   });
 });

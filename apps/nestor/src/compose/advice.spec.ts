@@ -26,6 +26,12 @@ it("adds the cluster to a problem's step, and not to its evidence", () => {
   expect(completeAdvice(text, { ...plain, context: 'ann' })).toBe(text.replace('logs web', '--context ann logs web'));
 });
 
+it('gives nestor why only the cluster', () => {
+  expect(completeAdvice('check it with nestor why -n shop', { ...plain, context: 'ann', projectName: 'shop' })).toBe(
+    'check it with nestor why --context ann -n shop',
+  );
+});
+
 it("advises the context's namespace only if it differs and the user has named none", () => {
   const refusal = 'cannot list resource "secrets" in the namespace "store"';
   expect(adviseOnRole(refusal, plain, 'shop')).toMatch(/add --namespace shop$/);

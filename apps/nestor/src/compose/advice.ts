@@ -12,7 +12,7 @@ export function completeAdvice(message: string, options: ClusterOptions): string
   const directory = options.dataDir === defaultDataDirectory(process.env) ? '' : formatFlags(options, ['dataDir']);
   return message
     .replaceAll(advisedCommand, (command) => command + project + (cluster || directory))
-    .replaceAll(/\bnestor volume [a-z-]+ [\w./-]+/g, (command) => command + (cluster || directory))
+    .replaceAll(/\bnestor (?:why\b|volume [a-z-]+ [\w./-]+)/g, (command) => command + (cluster || directory))
     .replaceAll(/\bkubectl(?= -n )|(?<=^ +step: .*: )kubectl\b/gm, (command) => command + cluster);
 }
 

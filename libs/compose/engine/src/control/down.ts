@@ -1,7 +1,7 @@
 import { resources } from '#api';
 import { directoryLabel, labelValue, objectId, projectLabel } from '#compose';
 import { describeRelease } from '#compose/releases';
-import { ignoring, UserError } from '#machinery';
+import { hasReason, ignoring, UserError } from '#machinery';
 import { type Deletion, type Plan, type PlanFlags, runPlan } from '#plans';
 import { isPodTerminal } from '#pods';
 import { findDataAtRisk } from '../state/container-data';
@@ -69,6 +69,7 @@ export function down(session: Session, named: readonly string[], options: DownOp
     apply: async (_, facts) => {
       if (facts.unfinished.length === 0) return applyDown(session, named, facts, options);
       await cancelReleases(session, facts.unfinished);
+      await checkNoNewRelease(session);
       // The releases may have added services. Only the volumes of the plan are deleted.
       const { selected, doomed } = facts;
       return applyDown(session, named, { ...(await collectDown(session, named, options)), selected, doomed }, options);
@@ -90,6 +91,15 @@ async function cancelReleases({ objects, reporter }: Session, unfinished: readon
   await objects.waitUntil(`release/${unfinished[0]?.metadata?.name}`, 'cancelled', async () =>
     (await listUnfinishedReleases(objects)).every(({ spec }) => spec.cancel === undefined),
   );
+}
+
+/** The plan has not named such a release, so `down` does not cancel it. @throws UserError if a release runs or waits */
+async function checkNoNewRelease(session: Session): Promise<void> {
+  const [late] = hasServers(session) ? await listUnfinishedReleases(session.objects) : [];
+  if (late !== undefined)
+    throw new UserError(
+      `${describeRelease(late)} has begun meanwhile, so down has stopped, and has deleted no volume; repeat the command to cancel that release too`,
+    );
 }
 
 async function collectDown(session: Session, named: readonly string[], options: DownOptions): Promise<DownFacts> {
@@ -169,7 +179,14 @@ async function applyDown(
   // First, so that no run begins without the services that it needs.
   await objects.remove(removable.filter(isScheduled));
   for (const one of removable.filter(isScheduled)) reporter.say(`Service ${serviceOf(one)} removed`);
-  for (const group of inStopOrder(removable.filter(isWorkload))) await removeWorkloads(session, group, options.timeout);
+  for (const group of inStopOrder(removable.filter(isWorkload))) {
+    await removeWorkloads(session, group, options.timeout).catch(async (error: unknown) => {
+      // The usual cause of a conflict is a release that has replaced the workload.
+      if (hasReason(error, 'Conflict')) await checkNoNewRelease(session);
+      throw error;
+    });
+    await checkNoNewRelease(session);
+  }
   await objects.remove(removable.filter((object) => !hasPods(object)));
   for (const [service, paths] of inContainers)
     reporter.say(`Deleted the data of ${service} in ${paths.join(', ')}, which was in its container and in no volume`);

@@ -27,7 +27,7 @@ function version(number: number, image = `web:${number}`) {
  * Carries a release out as the controller does. Each leader dies at one of its writes, before or after the write takes effect.
  * @param lives for each leader, how many halves of a write it gets through
  */
-async function deployWithCrashes(shop: Shop, file: object, lives: number[]) {
+async function deployWithCrashes(shop: Shop, file: object, lives: number[], stored: ReleaseStatus = {}) {
   const session = shop.open(file, {}, (source) => {
     const project = loadProject(source, []);
     return { name: project.name, files: project.files, project };
@@ -35,7 +35,6 @@ async function deployWithCrashes(shop: Shop, file: object, lives: number[]) {
   const prepared = await prepareUp(session, session.project!, { named: [], waitTimeout: 600 });
   const content = JSON.parse(JSON.stringify(prepared.content));
   const { client: api, clock, files } = session.objects;
-  let stored: ReleaseStatus = {};
   let migrations = 0;
   for (let life of [...lives, Infinity]) {
     const write = async <T>(effect: () => Promise<T>): Promise<T> => {
@@ -98,3 +97,20 @@ it.each([
     );
   },
 );
+
+it.each([
+  ['after its Job has run', version(2, 'missing'), true],
+  [
+    'only if a Job has started',
+    {
+      services: { web: { image: 'missing', restart: 'always' }, migrate: { image: 'migrate:1', depends_on: ['web'] } },
+    },
+    false,
+  ],
+])('advises the snapshot of a failed release %s', async (_, file, isAdvised) => {
+  const shop = new Shop();
+  await shop.up(version(1));
+  const { status } = await deployWithCrashes(shop, file, [], { snapshots: [{ claim: 'data', snapshot: 'before' }] });
+  expect(status.phase).toBe('Failed');
+  expect(status.message!.includes('nestor volume rollback shop/data before')).toBe(isAdvised);
+});

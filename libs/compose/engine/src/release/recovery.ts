@@ -28,6 +28,8 @@ export class ReleaseRecovery {
   private readonly journal: Journal;
   /** Undefined if it could not be read. */
   private readonly content: Content | undefined;
+  /** False once it is known that the release has started no Job. */
+  private mayHaveMigrated = true;
 
   constructor(
     private readonly session: ApiSession,
@@ -36,6 +38,10 @@ export class ReleaseRecovery {
   ) {
     this.journal = job.journal;
     this.content = job.content instanceof Error ? undefined : job.content;
+  }
+
+  private get returnStamp(): string {
+    return `${this.job.id}-return`;
   }
 
   /** Puts the release into the phase `Returning`, with the cause. */
@@ -69,6 +75,9 @@ export class ReleaseRecovery {
     let now = await takeSnapshot(objects);
     const records = await listRecords(objects);
     if (job.spec.cancel !== undefined && (await this.stopOwnJobs(now.owned))) now = await takeSnapshot(objects);
+    const stamps = [job.id, this.returnStamp];
+    this.mayHaveMigrated = now.owned.some((one) => one.kind === 'Job' && stamps.some((stamp) => hasStamp(one, stamp)));
+    const target = records.findLast(({ status }) => status === 'deployed');
     let own = records.find(({ id }) => id === job.id);
     if (journal.status.returning === undefined) {
       const { startDigest = digestWithData(now) } = journal.status;
@@ -78,15 +87,17 @@ export class ReleaseRecovery {
       if (isUnchanged && own === undefined) {
         await journal.save({ number: null });
         const current = findCurrent(records);
-        return `No service has got another version${current ? `, so release ${current.number} is still the current one` : ''}. ${seeLogs}`;
+        if (current !== undefined)
+          return `No service has got another version, so release ${current.number} is still the current one. ${seeLogs}`;
+        const advice = target === undefined || journal.status.hasNoWayBack ? [] : await this.adviseReturn(target, now);
+        return [`No service has got another version. ${seeLogs}`, ...advice].join('\n');
       }
       own = await this.recorder.record(records, now, 'failed');
       await journal.save({ number: own?.number ?? null });
     }
-    const target = records.findLast(({ status }) => status === 'deployed');
     if (target === undefined || journal.status.hasNoWayBack) return afterServiceFailure;
-    const rollback = `nestor compose rollback ${target.number} --no-jobs`;
-    if (!this.returnsByItself(journal.status.failedServices)) return this.stay(target, now, rollback);
+    const rollback = formatRollback(target);
+    if (!this.returnsByItself(journal.status.failedServices)) return this.stay(target, now);
     let kept: readonly LiveWorkload[];
     try {
       kept = await this.returnTo(target, now);
@@ -114,7 +125,7 @@ export class ReleaseRecovery {
   }
 
   /** Leaves the services as they are, but keeps `start` and `restart` from repeating a migration of this release. */
-  private async stay(target: ReleaseRecord, now: Snapshot, rollback: string): Promise<string> {
+  private async stay(target: ReleaseRecord, now: Snapshot): Promise<string> {
     const { objects } = this.session;
     const { workers = [] } = this.journal.status;
     const { manifests } = await readRecord(objects, target);
@@ -122,17 +133,28 @@ export class ReleaseRecovery {
       (one) => hasStamp(one, this.job.id) && !workers.includes(serviceOf(one) ?? ''),
     );
     for (const job of migrations) await withdrawJob(objects, job);
-    const isPaused =
-      this.job.spec.cancel === undefined && this.content !== undefined && this.content.flags.rollback !== false;
-    const owners = selectChangedDataOwners(now, manifests).map(serviceOf).join(', ');
-    const reason = 'The release has not returned by itself, because a service has failure_action: pause or continue.';
-    const advice = owners
-      ? [
-          `The earlier image of ${owners} may not be able to read the data now. To keep the new one, undo your other changes in the files, and run: nestor compose up`,
-          `Only if the earlier image can read the data, return to the last release that worked with: ${rollback}`,
-        ]
-      : [`Return to the last release that worked with: ${rollback}`];
-    return [...(isPaused ? [reason] : []), afterServiceFailure, ...advice].join('\n');
+    const pausing = this.selectPausingServices(this.journal.status.failedServices);
+    const isPaused = this.job.spec.cancel === undefined && pausing.length > 0;
+    const reason = `The release has not returned by itself, because of the failure_action of ${pausing.join(', ')}.`;
+    return [...(isPaused ? [reason] : []), afterServiceFailure, ...(await this.adviseReturn(target, now))].join('\n');
+  }
+
+  /** A database that runs its new version should keep it. One that fails has usually refused the old files, and needs the rollback. */
+  private async adviseReturn(target: ReleaseRecord, now: Snapshot): Promise<string[]> {
+    const record = await readRecord(this.session.objects, target);
+    const formatNames = (services: readonly LiveWorkload[]): string => services.map(serviceOf).join(', ');
+    const upgraded = this.selectUpgradedDataOwners(now, record);
+    if (upgraded.length > 0)
+      return [
+        `The earlier image of ${formatNames(upgraded)} may not be able to read the data now. To keep the new one, undo your other changes in the files, and run: nestor compose up`,
+        `Only if the earlier image can read the data, return to the last release that worked with: ${formatRollback(target)}`,
+      ];
+    const changed = selectChangedDataOwners(now, record.manifests);
+    const caution = `First read the log of ${formatNames(changed)}: if it has begun to convert its data, the earlier image may not be able to read it.`;
+    return [
+      ...(changed.length > 0 ? [caution] : []),
+      `Return to the last release that worked with: ${formatRollback(target)}`,
+    ];
   }
 
   /** What runs is no earlier release, so it gets a record of its own. Later failures then return to this one. */
@@ -166,12 +188,18 @@ export class ReleaseRecovery {
     const { rollout } = this.journal.status;
     // Without the content, its flags are unknown. Only a release that has replaced another has something to undo then.
     if (content === undefined) return rollout === undefined;
+    return content.flags.rollback !== false && this.selectPausingServices(failedServices).length === 0;
+  }
+
+  /** The failed and the replaced services that have `failure_action: pause` or `continue`. */
+  private selectPausingServices(failedServices: readonly string[] = []): string[] {
+    const { rollout } = this.journal.status;
     const started =
       rollout?.replaced.filter((name) =>
         rollout.steps.some((step) => step.service === name && step.state !== 'Waiting'),
       ) ?? [];
-    const kept = content.type === 'files' ? content.keptOnFailure : [];
-    return content.flags.rollback !== false && ![...failedServices, ...started].some((name) => kept.includes(name));
+    const kept = this.content?.type === 'files' ? this.content.keptOnFailure : [];
+    return kept.filter((name) => failedServices.includes(name) || started.includes(name));
   }
 
   /**
@@ -190,7 +218,7 @@ export class ReleaseRecovery {
     const kept = this.selectUpgradedDataOwners(now, record).filter((one) => touched.includes(serviceOf(one) ?? ''));
     const only = touched.filter((name) => !kept.some((one) => serviceOf(one) === name));
     const manifests = withUntouchedServices(record.manifests, now, only);
-    const options = { jobs: workers, only, stamp: `${job.id}-return`, replaced: progress?.replaced };
+    const options = { jobs: workers, only, stamp: this.returnStamp, replaced: progress?.replaced };
     const rollout = new RestoreRollout(session, { ...record, manifests }, now, options);
     await rollout.checkContent(`release ${target.number}`);
     if (progress === undefined) session.reporter.say(`Returning to release ${target.number}`);
@@ -231,9 +259,8 @@ export class ReleaseRecovery {
   }
 
   private describeSnapshots(): string[] {
-    const { snapshots = [], rollout } = this.journal.status;
-    const hasStartedService = rollout?.steps.some(({ action, state }) => action === 'start' && state !== 'Waiting');
-    if (snapshots.length === 0 || !hasStartedService) return [];
+    const { snapshots = [] } = this.journal.status;
+    if (snapshots.length === 0 || !this.mayHaveMigrated) return [];
     const { namespace } = this.session.objects;
     return [
       'The volumes keep what the Jobs have written. Only if that has harmed the data: this brings back the data from before the release, and takes all later writes out of use:',
@@ -254,6 +281,10 @@ function withUntouchedServices(recorded: readonly Manifest[], now: Snapshot, tou
 const afterReplacement =
   'That data includes what a replaced release has written. The snapshots from before that one are in: nestor compose releases --format json';
 const seeLogs = 'See nestor compose ps --all, and nestor compose logs SERVICE.';
+
+function formatRollback({ number }: ReleaseRecord): string {
+  return `nestor compose rollback ${number} --no-jobs`;
+}
 
 function describeError(error: unknown): string {
   return error instanceof ServiceFailure ? error.report : errorMessage(error);

@@ -177,6 +177,13 @@ describe('a service that has run another image on its volume', () => {
     );
   });
 
+  it('is advised to roll back if it fails itself, also when the same up is repeated', async () => {
+    for (let attempt = 0; attempt < 2; attempt++)
+      await expect(shop.up(withData('missing', afterDb('web:1')), { rollback: false })).rejects.toThrow(
+        /First read the log of db.*\nReturn to the last release that worked with: nestor compose rollback 1 --no-jobs$/,
+      );
+  });
+
   it('is warned of by an up that takes it back to the earlier image, and not by the upgrade', async () => {
     const warnings = () => shop.lines.filter((line) => line.includes('may not be able to read'));
     await shop.up(withData('db:2', afterDb('web:1')));
@@ -242,7 +249,7 @@ it("keeps the claim for an image's VOLUME if the next image cannot be read", asy
 it('leaves a failed service whose failure_action is pause', async () => {
   await shop.up(version(1));
   const web = server('missing', { deploy: { update_config: { failure_action: 'pause' } } });
-  await expect(shop.up(version(1, { web }))).rejects.toThrow('nestor compose rollback 1');
+  await expect(shop.up(version(1, { web }))).rejects.toThrow(/failure_action of web[^]*nestor compose rollback 1/);
   expect(container('web').image).toBe('missing');
 });
 

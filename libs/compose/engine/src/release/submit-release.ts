@@ -98,7 +98,7 @@ async function findOrCreate(
   if (ofCommit !== undefined && content.flags.replace !== true)
     reporter.warn(
       undefined,
-      `${describeRelease(ofCommit)} has the same commit, but another author, or other images, variables or flags; this is a new release after it`,
+      `${describeRelease(ofCommit)} has the same commit, but other images, variables or flags, or is not yours; this is a new release after it, and runs the Jobs again`,
     );
   let cause = 'the project is too large for a Release';
   const packed = packContent(content);

@@ -5,7 +5,7 @@ import { type Pins } from '#images/pins';
 import { UserError } from '#machinery';
 import { findPortChanges, hostsOf, selectBlocking } from '../control/handover';
 import { hasData } from '../control/snapshot';
-import { canRoll } from '../control/workload-control';
+import { canRoll, isRunningJob } from '../control/workload-control';
 import { whileHoldingVersions } from '../state/held-versions';
 import { addDigests } from '../state/image-facts';
 import { Observer } from '../state/observer';
@@ -48,6 +48,7 @@ export async function up(session: Session, project: Project, request: UpRequest)
   ]);
   const plan = describeUp(session, prepared);
   reportDowngrades(session, prepared, records);
+  reportEndedMigrations(session, prepared);
   let release: ReleaseOutcome | undefined;
   if (!isRemote) await rollOutWithoutRelease(session, prepared);
   else if (isAtRest(session, prepared, records)) release = reportUnchanged(session, prepared);
@@ -67,6 +68,7 @@ export async function previewUp(session: Session, project: Project, request: UpR
     listRecords(session.objects),
   ]);
   reportDowngrades(session, prepared, records);
+  reportEndedMigrations(session, prepared);
   return describeUp(session, prepared);
 }
 
@@ -188,6 +190,22 @@ function reportDowngrades({ reporter }: Session, prepared: PreparedUp, records: 
   }
 }
 
+/** A migration that no release waits for any longer, for example after a timeout, may still be changing data. */
+function reportEndedMigrations({ reporter }: Session, { content, convergence, releases }: PreparedUp): void {
+  if (releases === undefined || !releases.every(isFinished)) return;
+  const awaited = Object.values(content.dependencies)
+    .flat()
+    .filter(({ condition }) => condition === 'service_completed_successfully');
+  for (const service of content.services.filter(({ name }) => awaited.some((one) => one.name === name))) {
+    const live = convergence.findLive(service);
+    if (live !== undefined && isRunningJob(live) && convergence.replaces(service))
+      reporter.warn(
+        undefined,
+        `${service.name} of an earlier release is still running, and this release ends that run`,
+      );
+  }
+}
+
 /** A service without a health check counts as running between its crashes, so the release may not have noticed them. */
 async function reportRestarts({ objects, reporter }: Session, plan: ReleasePlan): Promise<void> {
   const pods = await objects.list(resources.pods);
@@ -197,7 +215,10 @@ async function reportRestarts({ objects, reporter }: Session, plan: ReleasePlan)
   };
   for (const { service } of plan.services.filter(({ action }) => action === 'create' || action === 'replace'))
     if (pods.some((pod) => serviceOf(pod) === service && hasExited(pod)))
-      reporter.warn(undefined, `${service} has exited since this release started it; check it with nestor why`);
+      reporter.warn(
+        undefined,
+        `${service} has exited since this release started it; check it with nestor why -n ${objects.namespace}`,
+      );
 }
 
 function reportUnchanged({ reporter }: Session, { content }: PreparedUp): ReleaseOutcome {
