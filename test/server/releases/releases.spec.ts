@@ -102,6 +102,7 @@ describe('releases on a server', () => {
     ]);
     expect(await lab.compose('ann', 'cancel')).toMatch(/Service migrate stopped[^]*Release 2 serves now/);
     expect(await successor.exitCode).toBe(1);
+    expect(await lab.as('ann', 'nestor why --context ann -n shop 2>&1 || true')).not.toContain('job/migrate');
     expect((await listReleases()).slice(-3)).toMatchObject([
       { number: 4, status: 'failed', failure: expect.stringContaining('bob has been removed') },
       { number: 5, status: 'replaced' },

@@ -30,10 +30,15 @@ const lasting: ReadonlySet<ProblemId> = new Set([
 const sidecarSeconds = 30;
 /** A run may take longer than its interval now and then. */
 const toleratedSkips = 2;
+/** `nestor compose stop` and `cancel` end a Job's pods, which Kubernetes counts as a failure. */
+const stoppedAnnotation = 'compose.nestor.dev/stopped';
 
-/** The Jobs of a workload since its last success. */
+/** The Jobs of a workload since its last success, without those that were stopped on purpose. */
 function openJobs({ controllers }: Workload): Of<'Job'>[] {
-  const jobs = controllers.filter((controller) => isKind(controller, 'Job')).sort(byAge);
+  const jobs = controllers
+    .filter((controller) => isKind(controller, 'Job'))
+    .filter(({ metadata }) => metadata?.annotations?.[stoppedAnnotation] === undefined)
+    .sort(byAge);
   return jobs.slice(jobs.findLastIndex(({ status }) => isConditionTrue(status, 'Complete')) + 1);
 }
 

@@ -7,7 +7,7 @@ const container = { name: 'main', image: 'web', imageID: '', restartCount: 0, re
 const exited = (exitCode: number) => ({ containerStatuses: [{ ...container, state: { terminated: { exitCode } } }] });
 const ended = (type: string) => ({ conditions: [{ type, status: 'True' }] });
 /** The status of the service's pod, and of its Job if it runs once. */
-const services: Record<string, { pod?: PodStatus; job?: JobStatus }> = {
+const services: Record<string, { pod?: PodStatus; job?: JobStatus; annotations?: Record<string, string> }> = {
   ready: { pod: { conditions: [{ type: 'Ready', status: 'True' }] } },
   silent: {
     pod: { conditions: [{ type: 'Ready', status: 'False' }], containerStatuses: [{ ...container, ready: true }] },
@@ -18,12 +18,15 @@ const services: Record<string, { pod?: PodStatus; job?: JobStatus }> = {
   podless: {},
   migrated: { job: ended('Complete') },
   unmigrated: { job: ended('Failed') },
+  stopped: { job: ended('Failed'), annotations: { 'compose.nestor.dev/stopped': '' } },
+  withdrawn: { job: ended('Failed'), annotations: { 'compose.nestor.dev/withdrawn': 'true' } },
 };
 
 function summarize(names: string[], more: Partial<ProjectSources> = {}) {
   const metadata = (name: string) => ({
     namespace: 'shop',
     name,
+    annotations: services[name]?.annotations,
     labels: { [projectLabel]: 'shop', 'compose.nestor.dev/service': name },
   });
   return summarizeProjects({
@@ -50,6 +53,8 @@ it.each([
   [['ready', 'starting', 'crashed'], 'Failing', ['crashed']],
   [['ready', 'unmigrated'], 'Failing', ['unmigrated']],
   [['ready', 'exited', 'podless'], 'PartlyStopped', ['exited', 'podless']],
+  [['ready', 'stopped'], 'PartlyStopped', ['stopped']],
+  [['ready', 'withdrawn'], 'Running', []],
   [['podless', 'migrated'], 'Stopped', []],
 ])('shows a project with the services %j as %s', (names, state, culprits) => {
   expect(summarize(names)).toMatchObject([{ state, culprits }]);

@@ -56,8 +56,9 @@ export function summarizeProjects(sources: ProjectSources): ProjectSummary[] {
 /** The worst state of a service decides. Only a Job may have ended in a project that is `Running`. */
 function computeProjectState(services: readonly ComposeService[]): Pick<ProjectSummary, 'state' | 'culprits'> {
   if (services.length === 0) return { state: 'Pending', culprits: [] };
-  const unfinished = services.filter(({ job }) => job?.state !== 'Completed');
-  if (unfinished.length === 0) return { state: 'Completed', culprits: [] };
+  const unfinished = services.filter(({ job, isWithdrawn }) => job?.state !== 'Completed' && !isWithdrawn);
+  if (unfinished.length === 0)
+    return { state: services.some(({ isWithdrawn }) => isWithdrawn) ? 'Stopped' : 'Completed', culprits: [] };
   const select = (...states: string[]): string[] =>
     unfinished.filter(({ job, state }) => states.includes(job?.state ?? state)).map(({ name }) => name);
   const stopped = select('Stopped', 'Completed');

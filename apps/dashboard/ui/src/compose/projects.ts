@@ -5,6 +5,8 @@ export const projectLabel = 'compose.nestor.dev/project';
 const serviceLabel = 'compose.nestor.dev/service';
 const roleLabel = 'compose.nestor.dev/role';
 const membersAnnotation = 'compose.nestor.dev/members';
+const stoppedAnnotation = 'compose.nestor.dev/stopped';
+const withdrawnAnnotation = 'compose.nestor.dev/withdrawn';
 
 export const workloadResources = ['deployments.apps', 'daemonsets.apps', 'jobs.batch', 'cronjobs.batch'];
 
@@ -40,6 +42,8 @@ export interface ComposeService {
   variables: Map<string, string[]>;
   /** Only for a scheduled service, in the syntax of cron. */
   schedule: string | undefined;
+  /** A Job of a release that has failed or was rolled back. It stays only for its log. */
+  isWithdrawn: boolean;
   /** Only for a service that runs once, and for the last run of a scheduled one. */
   job: { state: ServiceState; startedAt: string | undefined; failure: string | undefined } | undefined;
 }
@@ -63,7 +67,8 @@ export function groupProjects(
     const replicas = own.filter((pod) => labelOf(pod, roleLabel) === undefined);
     const schedule = object.spec?.schedule;
     const lastRun = schedule === undefined ? undefined : describeLastRun(object, workloads);
-    const state = lastRun?.state ?? computeState(replicas);
+    const isStoppedJob = resource === 'jobs.batch' && stoppedAnnotation in annotations;
+    const state = isStoppedJob ? 'Stopped' : (lastRun?.state ?? computeState(replicas));
     const service: ComposeService = {
       name: labels[serviceLabel] ?? name,
       project: { namespace: namespace ?? '', name: labels[projectLabel] ?? '' },
@@ -77,7 +82,8 @@ export function groupProjects(
         ? new Map<string, string[]>()
         : listVariables(labels[serviceLabel] ?? name, object.spec?.template),
       schedule,
-      job: resource === 'jobs.batch' ? describeJob(object.status, state) : lastRun,
+      isWithdrawn: withdrawnAnnotation in annotations,
+      job: resource === 'jobs.batch' ? describeJob(object.status, state, isStoppedJob) : lastRun,
     };
     const title = projectTitle(service.project);
     projects.set(
@@ -97,11 +103,16 @@ export function listHosts(ingresses: readonly api.Ingress[]): string[] {
 }
 
 /** The conditions of a Job outlast its pods, so they count first. */
-function describeJob(status: api.JobStatus | undefined, podState: ServiceState): ComposeService['job'] {
+function describeJob(
+  status: api.JobStatus | undefined,
+  podState: ServiceState,
+  isStopped = false,
+): ComposeService['job'] {
   const findCondition = (type: string) => status?.conditions?.find((one) => one.type === type && one.status === 'True');
   const startedAt = status?.startTime;
   if (findCondition('Complete')) return { state: 'Completed', startedAt, failure: undefined };
-  const failed = findCondition('Failed');
+  // Kubernetes counts a stop as a failure.
+  const failed = isStopped ? undefined : findCondition('Failed');
   return { state: failed ? 'Failed' : podState, startedAt, failure: failed?.message };
 }
 

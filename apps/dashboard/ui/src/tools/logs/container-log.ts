@@ -93,7 +93,8 @@ export class ContainerLog {
       const isRefused = error instanceof ApiError && error.code >= 400 && error.code < 500;
       if (isRefused) {
         this.finished = instance;
-        this.target.fail(this.source, error.message);
+        // A short-lived pod may be deleted before its log is requested.
+        if (error.code !== 404) this.target.fail(this.source, error.message);
       }
     }
     if (signal.aborted) return;
