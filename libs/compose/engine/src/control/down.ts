@@ -1,6 +1,6 @@
 import { resources } from '#api';
 import { directoryLabel, labelValue, objectId, projectLabel } from '#compose';
-import { describeRelease } from '#compose/releases';
+import { describeRelease, isFinished } from '#compose/releases';
 import { hasReason, ignoring, UserError } from '#machinery';
 import { type Deletion, type Plan, type PlanFlags, runPlan } from '#plans';
 import { isPodTerminal } from '#pods';
@@ -47,6 +47,7 @@ export interface DownOptions extends PlanFlags {
 }
 
 interface DownFacts {
+  readonly releases: readonly LiveRelease[];
   /** The releases that run or wait. They would bring the services back. */
   readonly unfinished: readonly LiveRelease[];
   readonly owned: readonly LiveObject[];
@@ -69,10 +70,11 @@ export function down(session: Session, named: readonly string[], options: DownOp
     apply: async (_, facts) => {
       if (facts.unfinished.length === 0) return applyDown(session, named, facts, options);
       await cancelReleases(session, facts.unfinished);
-      await checkNoNewRelease(session);
+      await checkNoNewRelease(session, facts);
       // The releases may have added services. Only the volumes of the plan are deleted.
-      const { selected, doomed } = facts;
-      return applyDown(session, named, { ...(await collectDown(session, named, options)), selected, doomed }, options);
+      const { releases, selected, doomed } = facts;
+      const now = await collectDown(session, named, options);
+      return applyDown(session, named, { ...now, releases, selected, doomed }, options);
     },
     isQuiet: true,
   });
@@ -93,22 +95,26 @@ async function cancelReleases({ objects, reporter }: Session, unfinished: readon
   );
 }
 
-/** The plan has not named such a release, so `down` does not cancel it. @throws UserError if a release runs or waits */
-async function checkNoNewRelease(session: Session): Promise<void> {
-  const [late] = hasServers(session) ? await listUnfinishedReleases(session.objects) : [];
-  if (late !== undefined)
-    throw new UserError(
-      `${describeRelease(late)} has begun meanwhile, so down has stopped, and has deleted no volume; repeat the command to cancel that release too`,
-    );
+/** The plan has not named such a release, so `down` does not cancel it. @throws UserError if one was created since the plan */
+async function checkNoNewRelease(session: Session, { releases }: DownFacts): Promise<void> {
+  const known = releases.map(({ metadata }) => metadata?.uid);
+  const late = (await listReleases(session)).find(({ metadata }) => !known.includes(metadata?.uid));
+  if (late === undefined) return;
+  const outcome = `${describeRelease(late)} has begun meanwhile, so down has stopped, and has deleted no volume`;
+  throw new UserError(
+    `${outcome}. Repeat the command to remove that release too; to keep the project, run nestor compose up, which restores what down has removed`,
+  );
+}
+
+async function listReleases(session: Session): Promise<LiveRelease[]> {
+  return hasServers(session) ? ((await listReleaseObjects(session.objects)) ?? []) : [];
 }
 
 async function collectDown(session: Session, named: readonly string[], options: DownOptions): Promise<DownFacts> {
   const { objects, project } = session;
   const removesOrphans = options.removeOrphans === true || objects.files === undefined;
-  const [owned, unfinished] = await Promise.all([
-    objects.owned(),
-    hasServers(session) ? listUnfinishedReleases(objects) : [],
-  ]);
+  const [owned, releases] = await Promise.all([objects.owned(), listReleases(session)]);
+  const unfinished = releases.filter((one) => !isFinished(one));
   if (named.length > 0 && unfinished[0] !== undefined)
     throw new UserError(
       `${describeRelease(unfinished[0])} is under way; wait for it, or end it with nestor compose cancel`,
@@ -129,7 +135,7 @@ async function collectDown(session: Session, named: readonly string[], options: 
   const claims = options.volumes === true ? await withoutUsedClaims(session, selected, staying) : [];
   const deletions = await describeClaimDeletions(session, claims);
   const doomed = new Map(claims.map((claim, index) => [claim, deletions[index]!]));
-  return { unfinished, owned, removable, staying, inContainers, selected, doomed };
+  return { releases, unfinished, owned, removable, staying, inContainers, selected, doomed };
 }
 
 /** The project's own pods do not count, because they go with their workloads. */
@@ -182,10 +188,10 @@ async function applyDown(
   for (const group of inStopOrder(removable.filter(isWorkload))) {
     await removeWorkloads(session, group, options.timeout).catch(async (error: unknown) => {
       // The usual cause of a conflict is a release that has replaced the workload.
-      if (hasReason(error, 'Conflict')) await checkNoNewRelease(session);
+      if (hasReason(error, 'Conflict')) await checkNoNewRelease(session, facts);
       throw error;
     });
-    await checkNoNewRelease(session);
+    await checkNoNewRelease(session, facts);
   }
   await objects.remove(removable.filter((object) => !hasPods(object)));
   for (const [service, paths] of inContainers)
@@ -193,11 +199,12 @@ async function applyDown(
   if (named.length === 0) reportKeptServices(session, staying);
   const isWholeProject = staying.length === 0 && named.length === 0;
   if (isWholeProject) await deleteVersionHolds(objects);
-  const releases = isWholeProject ? await listRecords(objects) : [];
-  await deleteRecords(objects, releases);
-  if (isWholeProject && hasServers(session))
-    await deleteReleaseObjects(objects, (await listReleaseObjects(objects)) ?? []);
-  if (releases.length > 0) reporter.say(`Releases of ${objects.project} removed`);
+  const records = isWholeProject ? await listRecords(objects) : [];
+  await checkNoNewRelease(session, facts);
+  await deleteRecords(objects, records);
+  if (isWholeProject) await deleteReleaseObjects(objects, facts.releases);
+  if (records.length > 0) reporter.say(`Releases of ${objects.project} removed`);
+  await checkNoNewRelease(session, facts);
   await removeOrKeepClaims(session, named, facts, options);
   if (await removeNamespaceIfEmpty(objects)) reporter.say(`Namespace ${objects.namespace} removed`);
 }

@@ -255,7 +255,7 @@ export class ReleaseRecovery {
   /** A timeout does not end a migration, which may only be slow. */
   private describeRunningJobs(owned: readonly LiveObject[]): string {
     const names = this.selectRunningJobs(owned).map(serviceOf).join(' ');
-    return names && ` Its Jobs were not ended; to end them, run: nestor compose stop ${names}`;
+    return names && ` The Jobs of the failed release still run; to end them, run: nestor compose stop ${names}`;
   }
 
   private describeSnapshots(): string[] {
