@@ -88,6 +88,10 @@ describe('releases of an image from a registry, out of a Git repository', () => 
     await lab.compose('ann', 'rollback');
     expect(await readDeployedImage()).toBe(`${IMAGE}@${first}`);
     await lab.expectServed('first');
+    const readPage = (flags: string) =>
+      lab.compose('ann', `run ${flags} web /busybox cat /www/index.html`, site('changed'));
+    expect(await readPage('--rm -T --pull always')).toContain('third');
+    expect(await readPage('--rm -T')).toContain('first');
     expect((await lab.listReleases()).map(({ images }) => images)).toEqual(
       [first, first, second, first].map((digest) => `web: ${IMAGE} (${short(digest)})`),
     );

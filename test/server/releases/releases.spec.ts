@@ -163,26 +163,45 @@ describe('releases on a server', () => {
   });
 
   onlyInLongRun(() => {
-    it('takes a newer upload with --pull always, and replaces no other service for that flag', async () => {
+    it('gives a newer upload to all services with that image or to none, and replaces no other for --pull always', async () => {
       const sleeper = (image: string) => ({
         image,
         restart: 'always',
         stop_grace_period: '1s',
         command: ['sleep', '9999'],
       });
-      const services = { db: sleeper('app'), tool: sleeper('tool') };
-      await lab.upload('tool');
-      await lab.compose('ann', 'up', services);
-      for (const [version, flags] of [
-        ['second', ''],
-        ['third', ' --no-build'],
-      ]) {
-        await lab.upload('tool', {}, version);
-        expect(await lab.compose('ann', 'up', services)).toContain('tool keeps an earlier upload');
-        expect(await lab.compose('ann', `up --pull always${flags}`, services)).toContain('Service db unchanged');
-        expect(await lab.compose('ann', 'exec -T tool cat /version')).toBe(version);
-        expect(await lab.compose('ann', 'up', services)).not.toMatch(/Warning|replaced/);
+      const once = { image: 'tool', command: ['cat', '/version'] };
+      const withoutJob = {
+        db: sleeper('app'),
+        tool: sleeper('tool'),
+        report: { ...once, 'x-nestor': { schedule: '0 3 1 1 *' } },
+      };
+      const services = { ...withoutJob, migrate: once };
+      const readVersions = async () => {
+        const workloads = await lab.as('ann', 'kubectl get deployments,jobs,cronjobs -o json');
+        return [...new Set(workloads.match(/(?<=tool:latest=(?:sha256:)?)[0-9a-f]{12}/g))];
+      };
+      const first = await lab.upload('tool');
+      await lab.compose('ann', 'up', withoutJob);
+      await lab.upload('tool', {}, 'unused');
+      expect(await lab.compose('ann', 'up --no-build', withoutJob)).toContain('tool:latest has a newer upload');
+      expect(await readVersions()).toEqual([first]);
+
+      const ids = [];
+      const numbers = [];
+      for (const flags of ['', ' --no-build', ' --pull always']) {
+        ids.push(await lab.upload('tool', {}, `version${flags}`));
+        expect(await lab.compose('ann', `up --dry-run${flags}`, services)).toContain('tool is replaced');
+        expect(await lab.compose('ann', `up${flags}`, services)).toContain('Service db unchanged');
+        expect(await readVersions()).toEqual(ids.slice(-1));
+        numbers.push((await lab.listReleases()).at(-1)!.number);
       }
+      expect(await lab.compose('ann', 'up', services)).not.toMatch(/Warning|replaced/);
+
+      await lab.compose('ann', `rollback ${numbers[1]}`);
+      expect(await lab.compose('ann', 'up --no-build', services)).not.toContain('replaced');
+      expect(await readVersions()).toEqual([ids[1]]);
+      expect(await lab.compose('ann', 'run --rm -T tool cat /version', services)).toContain('version --no-build');
       await lab.compose('ann', 'down');
     });
 

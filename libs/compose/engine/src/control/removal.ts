@@ -170,3 +170,8 @@ export function formatServices(workloads: readonly LiveObject[]): string {
 function belongsTo(object: LiveObject, services: readonly string[]): boolean {
   return services.some((name) => labelValue(name) === serviceOf(object));
 }
+
+/** The deployed workload that runs the service, of whatever kind. */
+export function findWorkload(service: string, existing: readonly LiveObject[]): LiveObject | undefined {
+  return existing.find((one) => hasPods(one) && servicesIn(one).includes(labelValue(service)));
+}

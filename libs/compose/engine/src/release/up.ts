@@ -82,7 +82,8 @@ export async function startProject(
   await rollOutWithoutRelease(session, prepared);
   const { content, plan } = prepared;
   const services = plan.services.map((service) => {
-    const images = content.services.find(({ name }) => name === service.name)?.images;
+    const isPulled = request.pull === 'always' && service.name === request.oneOff;
+    const images = isPulled ? undefined : content.services.find(({ name }) => name === service.name)?.images;
     const workload = structuredClone(service.workload);
     addDigests(workload.spec?.template, ({ image = '' }) => images?.[image]?.digest);
     return { ...service, workload };

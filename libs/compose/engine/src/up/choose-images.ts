@@ -1,7 +1,7 @@
 // Decides which images `up` and `run` build, and which versions their pods get.
-import { labelValue, objectId, type Plan, type Warn } from '#compose';
+import { objectId, type Plan, type Warn } from '#compose';
 import { type Pins, readLatestUploads, readPins, taggedName } from '#images/pins';
-import { servicesIn } from '../control/removal';
+import { findWorkload } from '../control/removal';
 import { isWithdrawn } from '../control/workload-control';
 import { asJob, hasPods, type LiveObject } from '../state/project-objects';
 import { imageIdsOf } from '../state/revisions';
@@ -50,16 +50,16 @@ export async function chooseImages(
   };
 }
 
-/** The versions that the services with `build` run. If they differ, the version of the service `preferred` counts, and a withdrawn Job's least. */
+/** The versions of uploaded images that the services run. If they differ, the version of the service `preferred` counts, and a withdrawn Job's least. */
 function findDeployedPins(existing: readonly LiveObject[], preferred: string, warn: Warn): Pins {
-  const built: LiveWorkload[] = existing.filter((one) => hasPods(one) && imageIdsOf(one).length > 0).map(asJob);
+  const deployed: LiveWorkload[] = existing.filter(hasPods).map(asJob);
   const collectPins = (workloads: readonly LiveWorkload[]) =>
     workloads.flatMap(({ spec }) => [...readPins(spec?.template)]);
-  const current = new Map(collectPins(built.filter((one) => !isWithdrawn(one))));
-  const pins = new Map([...collectPins(built), ...current]);
-  const live = existing.find((one) => hasPods(one) && servicesIn(one).includes(labelValue(preferred)));
+  const current = new Map(collectPins(deployed.filter((one) => !isWithdrawn(one))));
+  const pins = new Map([...collectPins(deployed), ...current]);
+  const live = findWorkload(preferred, existing);
   if (live === undefined) return pins;
-  const own = collectPins([asJob(live)]).filter(([image]) => pins.has(image));
+  const own = collectPins([asJob(live)]);
   if (!isWithdrawn(live)) return new Map([...pins, ...own]);
   if (own.some(([image]) => !current.has(image)))
     warn(undefined, `the deployed image of ${preferred} is from a release that has failed or was rolled back`);

@@ -102,8 +102,8 @@ export class Convergence {
   preview(service: PlannedService): PlannedService['workload'] {
     const live = this.findLive(service);
     const keepsVersions = !this.replaces(service) || this.keepsVersions(service);
-    const others =
-      keepsVersions && service.workload.kind !== 'Job' ? readPins(live?.spec?.template) : (this.request.uploads ?? []);
+    const isKept = service.workload.kind === 'Job' ? this.keepsJobVersions(service, live) : keepsVersions;
+    const others = isKept ? readPins(live?.spec?.template) : (this.request.uploads ?? []);
     const pins = selectPins(service.workload.spec?.template.spec, new Map([...others, ...this.pinsOf(service)]));
     const workload = this.annotate(service, annotatePins(pins));
     addDigests(workload.spec?.template, ({ image = '' }) => service.images?.[image]?.digest);
@@ -237,11 +237,14 @@ export class Convergence {
     const pins = this.pinsOf(service);
     const asBuilt = (all: Pins): string | undefined => (all.size > 0 ? `${formatPins(all)} ${BUILT}` : undefined);
     if (pins.size > 0) return asBuilt(this.withUploads(service, pins));
-    // An `up` that builds nothing for a Job deploys what was uploaded for it, unless a rollback has withdrawn that.
-    const isKept = this.keepsVersions(service, live) && (isPinned(live) || keepsDeployedImages(this.request.flags));
-    return isKept
+    return this.keepsJobVersions(service, live)
       ? live?.spec?.template.metadata?.annotations?.[pinAnnotation]
       : asBuilt(this.withUploads(service, pins));
+  }
+
+  /** An `up` that builds nothing for a Job deploys what was uploaded for it, unless a rollback has withdrawn that. */
+  private keepsJobVersions(service: PlannedService, live: LiveWorkload | undefined): boolean {
+    return this.keepsVersions(service, live) && (isPinned(live) || keepsDeployedImages(this.request.flags));
   }
 
   private withUploads({ workload }: PlannedService, pins: Pins): Pins {
@@ -260,10 +263,9 @@ export class Convergence {
     if (isForced || hasSyncedFiles(live) || (before && now && before !== now)) return true;
     if (contradictsPins(live, this.pinsOf(service))) return true;
     const deployedImages = Object.entries(readImageFacts(live) ?? {});
-    const hasMovedTag = deployedImages.some(([image, deployed]) => {
-      const { digest = deployed.digest, uploadId = deployed.uploadId } = service.images?.[image] ?? {};
-      return digest !== deployed.digest || uploadId !== deployed.uploadId;
-    });
+    const hasMovedTag = deployedImages.some(
+      ([image, { digest }]) => (service.images?.[image]?.digest ?? digest) !== digest,
+    );
     const isReplacedJob = this.request.flags.replace === true && live.kind === 'Job' && !this.hasEndedJob(service);
     if (hasMovedTag || isReplacedJob) return true;
     const policy = live.spec?.template.metadata?.annotations?.[restartAnnotation];

@@ -1,24 +1,15 @@
 // A node reads the images of a remote cluster, because only nodes have its mirrors, logins and uploads.
 import { randomBytes } from 'node:crypto';
-import {
-  isReplicated,
-  labelValue,
-  objectId,
-  type Project,
-  roleLabel,
-  type ServicePlan,
-  type Target,
-  type Warn,
-} from '#compose';
+import { isReplicated, objectId, type Project, roleLabel, type ServicePlan, type Target, type Warn } from '#compose';
 import { inspectAnnotation, type Pins, readInspection, taggedName } from '#images/pins';
 import { errorMessage, getOrCreate, hasReason, UserError } from '#machinery';
 import { isPodTerminal } from '#pods';
-import { servicesIn } from '../control/removal';
+import { findWorkload } from '../control/removal';
 import { unmountedPaths } from '../state/container-data';
 import { containersOf, type ImageFacts, type ImageFactsByName, readImageFacts } from '../state/image-facts';
 import { type Observer } from '../state/observer';
 import { type LivePod } from '../state/pod-state';
-import { asJob, hasPods, type LiveObject, type ProjectObjects } from '../state/project-objects';
+import { asJob, type LiveObject, type ProjectObjects } from '../state/project-objects';
 import { VolumeCopier } from './copy-volumes';
 import { memberNames, withGuests } from './up-flags';
 
@@ -47,18 +38,24 @@ interface InspectionRequest {
  * digest to compare with, and for a service whose pods have that policy already, because a change of it would replace them.
  */
 export function pullsThroughPods(service: string, existing: readonly LiveObject[]): boolean {
-  const live = existing.find((one) => hasPods(one) && servicesIn(one).includes(labelValue(service)));
+  const live = findWorkload(service, existing);
   if (live === undefined) return false;
   const containers = containersOf(asJob(live).spec?.template);
   return readImageFacts(live) === undefined || containers.some(({ imagePullPolicy }) => imagePullPolicy === 'Always');
 }
 
 /** What the deployed workloads have recorded. A service of an earlier version has nothing, and so stays as it is until it is replaced. */
-export function readDeployedFacts(services: readonly ServicePlan[], existing: readonly LiveObject[]): FactsByService {
+export function readDeployedFacts(
+  services: readonly ServicePlan[],
+  existing: readonly LiveObject[],
+  oneOff?: string,
+): FactsByService {
   return new Map(
     services.flatMap(({ name, workload, schedule }) => {
       const id = objectId(schedule === undefined ? workload : { ...workload, kind: 'CronJob' });
-      const facts = readImageFacts(existing.find((one) => objectId(one) === id));
+      // The target of `run` is converted as a Job, whatever kind of workload it is deployed as.
+      const live = name === oneOff ? findWorkload(name, existing) : existing.find((one) => objectId(one) === id);
+      const facts = readImageFacts(live);
       return facts === undefined ? [] : [[name, facts] as const];
     }),
   );

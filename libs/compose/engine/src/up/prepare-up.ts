@@ -1,7 +1,7 @@
 // The part of `up` that needs the files and the builder. It changes no service.
 import { type Deployment, resources } from '#api';
 import { type Plan, type Project, type Target, type Warn } from '#compose';
-import { imageNamesOf, type Pins, readPins, taggedName, uploadedImages } from '#images/pins';
+import { imageNamesOf, type Pins, readPins, uploadedImages } from '#images/pins';
 import { ApiError, ignoring, UserError } from '#machinery';
 import { declaredDependencies } from '../control/lifecycle';
 import { formatServices, selectAnonymousVolumes } from '../control/removal';
@@ -29,6 +29,7 @@ import {
   readDeployedFacts,
   withDeployedDeclarations,
 } from './inspect-images';
+import { findNewerUploads } from './newer-uploads';
 import { Planner } from './planner';
 import { planCronJobs } from './scheduled-services';
 import {
@@ -220,21 +221,21 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
   const asInFiles = planner.convert(deployedImages(existing), { readsImagesLater: true }).services;
   const targetWith = (facts: FactsByService) =>
     applyImageFacts(asInFiles, facts, { project, warn, oneOff: request.oneOff });
-  const recorded = readDeployedFacts(asInFiles, existing);
+  const recorded = readDeployedFacts(asInFiles, existing, request.oneOff);
   const deployed = withDeployedDeclarations(asInFiles, recorded, recorded);
   const asDeployed = { ...targetWith(deployed), readsImagesLater: true };
   const draft = await planner.plan(deployedImages(existing), asDeployed);
-  const chosen = await buildOrKeep(preparation, draft);
+  const built = await buildOrKeep(preparation, draft);
+  const { services } = planner.convert(built, asDeployed);
+  const converge = (pins: Pins): Convergence =>
+    new Convergence(objects, { services, existing, pins, uploads: latest, flags: request });
+  const newer = findNewerUploads({ services, existing, latest, request, convergence: converge(built.pins) });
+  for (const image of newer.left.keys())
+    warn(undefined, `${image} has a newer upload, which --no-build does not deploy; add --force-recreate to take it`);
+  const chosen = { ...built, pins: new Map([...newer.taken, ...built.pins]) };
   if (request.dryRun === true) return { ...chosen, plan: draft, facts: deployed };
 
-  const { services } = planner.convert(chosen, asDeployed);
-  const convergence = new Convergence(objects, {
-    services,
-    existing,
-    pins: chosen.pins,
-    uploads: latest,
-    flags: request,
-  });
+  const convergence = converge(chosen.pins);
   const notBuilt = withGuests(services).filter(({ build }) => build === undefined);
   const pulled = new Set(request.pull === 'always' ? notBuilt.flatMap(({ container }) => container.image ?? []) : []);
   const isPulled = ({ workload }: PlannedService): boolean =>
@@ -246,14 +247,9 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
       return service.name !== request.oneOff && convergence.findLive(service) === undefined;
     return convergence.replaces(service) || (deployed.has(service.name) && isPulled(service));
   });
-  const readLivePins = (service: PlannedService): Pins => readPins(convergence.findLive(service)?.spec?.template);
-  const kept = outdated
-    .filter((one) => convergence.keepsVersions(one))
-    .flatMap((one) => [...readLivePins(one)])
-    .filter(([name]) => ![...pulled].some((image) => taggedName(image) === name));
-  const staying = services.filter((one) => !outdated.includes(one) && one.workload.kind !== 'Job');
-  if (request.build !== false && !keepsDeployedImages(request))
-    for (const service of staying) reportNewerUploads(service.name, readLivePins(service), latest, chosen.pins, warn);
+  const kept = outdated.flatMap((one) =>
+    convergence.keepsVersions(one) ? [...readPins(convergence.findLive(one)?.spec?.template)] : [],
+  );
   const uploads = new Map([...latest, ...kept, ...chosen.pins]);
   const observer = new Observer(session, request.waitTimeout * 1000);
   const inspector = new ImageInspector({ objects, observer, warn, existing, uploads, pulled });
@@ -275,13 +271,6 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
       );
   }
   return { ...chosen, plan: await planner.plan(chosen, fromImages), facts };
-}
-
-/** Docker Compose would replace the service, but on a shared cluster the latest upload may be somebody else's. */
-function reportNewerUploads(service: string, running: Pins, latest: Pins, built: Pins, warn: Warn): void {
-  for (const [image, id] of running)
-    if (!built.has(image) && (latest.get(image) ?? id) !== id)
-      warn(undefined, `${service} keeps an earlier upload of ${image}; add --pull always to take the latest`);
 }
 
 function toPlannedService(service: Plan['services'][number], facts: FactsByService | undefined): PlannedService {
