@@ -95,14 +95,18 @@ async function cancelReleases({ objects, reporter }: Session, unfinished: readon
   );
 }
 
-/** The plan has not named such a release, so `down` does not cancel it. @throws UserError if one was created since the plan */
-async function checkNoNewRelease(session: Session, { releases }: DownFacts): Promise<void> {
+/** A release that was created since the plan. The plan has not named it, so `down` does not cancel it. */
+async function findNewRelease(session: Session, { releases }: DownFacts): Promise<LiveRelease | undefined> {
   const known = releases.map(({ metadata }) => metadata?.uid);
-  const late = (await listReleases(session)).find(({ metadata }) => !known.includes(metadata?.uid));
+  return (await listReleases(session)).find(({ metadata }) => !known.includes(metadata?.uid));
+}
+
+async function checkNoNewRelease(session: Session, facts: DownFacts): Promise<void> {
+  const late = await findNewRelease(session, facts);
   if (late === undefined) return;
   const outcome = `${describeRelease(late)} has begun meanwhile, so down has stopped, and has deleted no volume`;
   throw new UserError(
-    `${outcome}. Repeat the command to remove that release too; to keep the project, run nestor compose up, which restores what down has removed`,
+    `${outcome}. Repeat the command to remove that release too; to keep the project, run nestor compose up, which brings the removed services back`,
   );
 }
 
@@ -206,6 +210,12 @@ async function applyDown(
   if (records.length > 0) reporter.say(`Releases of ${objects.project} removed`);
   await checkNoNewRelease(session, facts);
   await removeOrKeepClaims(session, named, facts, options);
+  // Nothing locks the project, so a release can still begin between the last check and the deletion.
+  const late = facts.doomed.size > 0 ? await findNewRelease(session, facts) : undefined;
+  if (late !== undefined)
+    throw new UserError(
+      `${describeRelease(late)} has begun while down was deleting the volumes, so it may fail or start without their data; see nestor compose releases`,
+    );
   if (await removeNamespaceIfEmpty(objects)) reporter.say(`Namespace ${objects.namespace} removed`);
 }
 
