@@ -296,7 +296,7 @@ describe('actions of the dashboard', () => {
     });
     await admin.getByRole('dialog').getByText('Done', { exact: true }).waitFor();
     await admin.keyboard.press('Escape');
-    const failed = admin.getByRole('region', { name: 'Last failed release: #7 up web' });
+    const failed = admin.getByRole('region', { name: 'Cancelled release: #7 up web' });
     expect(await failed.textContent()).toMatch(
       /Cancelled, returned to #6.*was cancelled.*Not finished Start web.*posts snapshot-1/,
     );

@@ -11,6 +11,7 @@ const messages = defineMessages({
   en: {
     title: (release: string) => `Release: ${release}`,
     lastFailure: (release: string) => `Last failed release: ${release}`,
+    cancelled: (release: string) => `Cancelled release: ${release}`,
     cancel: 'Cancel',
     cancelling: 'A cancellation has been requested.',
     untaken: 'No release controller has taken this release yet.',
@@ -33,6 +34,7 @@ const messages = defineMessages({
   zh: {
     title: (release) => `发布：${release}`,
     lastFailure: (release) => `最近失败的发布：${release}`,
+    cancelled: (release) => `已取消的发布：${release}`,
     cancel: '取消发布',
     cancelling: '已请求取消。',
     untaken: '尚无发布控制器接手此发布。',
@@ -74,9 +76,10 @@ export function ReleaseProgress({ release, onCancel }: ReleaseProgressProps) {
   const { phase, message, rollout, returning, failure, snapshots = [] } = status;
   const row = describeRelease(release);
   const hasEnded = onCancel === undefined;
+  const endedTitle = phase === 'Cancelled' ? t.cancelled : t.lastFailure;
   const access = { verb: 'patch', group: 'compose.nestor.dev', resource: 'releases', namespace };
   return (
-    <Section title={(hasEnded ? t.lastFailure : t.title)(formatRelease(row))}>
+    <Section title={(hasEnded ? endedTitle : t.title)(formatRelease(row))}>
       <div className="section-note stack">
         <div className="release-heading">
           <ReleaseStatus release={row} />
