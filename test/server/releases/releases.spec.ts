@@ -183,9 +183,13 @@ describe('releases on a server', () => {
       };
       const first = await lab.upload('tool');
       await lab.compose('ann', 'up', withoutJob);
-      await lab.upload('tool', {}, 'unused');
-      expect(await lab.compose('ann', 'up --no-build', withoutJob)).toContain('tool:latest has a newer upload');
+      const second = await lab.upload('tool', {}, 'second');
+      const kept = await lab.compose('ann', 'up --no-build', withoutJob);
+      expect(kept).not.toMatch(/Release \d/);
       expect(await readVersions()).toEqual([first]);
+      const [, advice] = /tool:latest has a newer upload.* --context ann (.*)/.exec(kept)!;
+      expect(await lab.compose('ann', `up ${advice}`, withoutJob)).not.toContain('db is');
+      expect(await readVersions()).toEqual([second]);
 
       const ids = [];
       const numbers = [];
@@ -197,6 +201,9 @@ describe('releases on a server', () => {
         numbers.push((await lab.listReleases()).at(-1)!.number);
       }
       expect(await lab.compose('ann', 'up', services)).not.toMatch(/Warning|replaced/);
+
+      await lab.upload('tool', {}, 'last');
+      expect(await lab.compose('ann', 'up migrate', services)).toContain('newer upload than the one in');
 
       await lab.compose('ann', `rollback ${numbers[1]}`);
       expect(await lab.compose('ann', 'up --no-build', services)).not.toContain('replaced');

@@ -1,11 +1,12 @@
 // A release runs one version of each uploaded image. Otherwise a new migration could run under the old application.
-import { type ServicePlan } from '#compose';
+import { type ServicePlan, type Warn } from '#compose';
 import { type Pins, readPins, taggedName } from '#images/pins';
 import { asJob, hasPods, type LiveObject, serviceOf } from '../state/project-objects';
 import { type Convergence } from './convergence';
 import { keepsDeployedImages, type UpRequest, withGuests } from './up-flags';
 
 interface UploadFacts {
+  /** The services that the command has selected. */
   readonly services: readonly ServicePlan[];
   readonly existing: readonly LiveObject[];
   readonly latest: Pins;
@@ -13,26 +14,57 @@ interface UploadFacts {
   readonly request: UpRequest;
 }
 
-/** The latest uploads of which a deployed service runs an earlier version, divided by whether this `up` deploys them. */
-export function findNewerUploads(facts: UploadFacts): { taken: Pins; left: Pins } {
-  const { services, existing, latest, convergence, request } = facts;
-  if (keepsDeployedImages(request)) return { taken: new Map(), left: new Map() };
-  const names = services.map(({ workload }) => serviceOf(workload));
-  const running = existing
-    .filter((one) => hasPods(one) && names.includes(serviceOf(one)))
-    .flatMap((one) => [...readPins(asJob(one).spec?.template)]);
-  const newer = [...latest].filter(([image, id]) => running.some(([name, other]) => name === image && other !== id));
-  const built = withGuests(services).flatMap(({ build }) => taggedName(build?.tags[0] ?? '') ?? []);
-  // The command's own build decides the version of a built image.
-  if (request.build !== false)
-    return { taken: new Map(newer.filter(([image]) => !built.includes(image))), left: new Map() };
+/** For the images of which a selected service runs an earlier upload than the latest. */
+interface UploadChoice {
+  /** The versions that all selected services get. */
+  readonly taken: Pins;
+  /** The deployed versions that `--no-build` leaves. */
+  readonly left: Pins;
+}
 
-  // With `--no-build`, services stay as they are, unless one that gets new pods anyway takes the upload.
-  const ofNewPods = services
-    .filter((one) => one.schedule === undefined)
-    .flatMap((one) => [...readPins(convergence.preview(one).spec?.template)]);
-  const isTaken = ([image, id]: readonly [string, string]): boolean =>
-    (request.pull === 'always' && !built.includes(image)) ||
-    ofNewPods.some(([name, other]) => name === image && other === id);
-  return { taken: new Map(newer.filter(isTaken)), left: new Map(newer.filter((one) => !isTaken(one))) };
+export function chooseUploads({ services, existing, latest, convergence, request }: UploadFacts): UploadChoice {
+  const taken = new Map<string, string>();
+  const left = new Map<string, string>();
+  if (keepsDeployedImages(request)) return { taken, left };
+  const names = services.map(({ workload }) => serviceOf(workload));
+  const selected = existing.filter((one) => hasPods(one) && names.includes(serviceOf(one)));
+  const built = withGuests(services).map(({ build }) => taggedName(build?.tags[0] ?? ''));
+  const planned = services
+    .filter(({ schedule }) => schedule === undefined)
+    .map((one) => readPins(convergence.preview(one).spec?.template));
+  for (const [image, id] of latest) {
+    const deployed = selected.map((one) => readVersion(one, image)).find((one) => one !== undefined && one !== id);
+    if (deployed === undefined) continue;
+    if (request.build === false) {
+      const isTaken = request.pull === 'always' || planned.some((pins) => pins.get(image) === id);
+      if (isTaken) taken.set(image, id);
+      else left.set(image, deployed);
+    } else if (!built.includes(image)) taken.set(image, id);
+    // The command's own build decides the version of a built image, and a dry run builds nothing.
+    else if (request.dryRun === true) taken.set(image, deployed);
+  }
+  return { taken, left };
+}
+
+/** Warns of the services that keep an earlier upload, because of `--no-build` or because the command has not selected them. */
+export function reportEarlierUploads(
+  { services, existing, latest }: UploadFacts,
+  { taken, left }: UploadChoice,
+  warn: Warn,
+): void {
+  const selected = services.map(({ workload }) => serviceOf(workload));
+  for (const [image, id] of latest) {
+    if (!left.has(image) && taken.get(image) !== id) continue;
+    const names = existing
+      .filter((one) => hasPods(one) && (readVersion(one, image) ?? id) !== id)
+      .map(serviceOf)
+      .filter((name) => left.has(image) || !selected.includes(name));
+    if (names.length === 0) continue;
+    const command = `nestor compose up --no-build --no-deps --pull always ${names.join(' ')}`;
+    warn(undefined, `${image} has a newer upload than the one in ${names.join(', ')}; to deploy it, run: ${command}`);
+  }
+}
+
+function readVersion(workload: LiveObject, image: string): string | undefined {
+  return readPins(asJob(workload).spec?.template).get(image);
 }

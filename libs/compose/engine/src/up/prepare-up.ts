@@ -29,7 +29,7 @@ import {
   readDeployedFacts,
   withDeployedDeclarations,
 } from './inspect-images';
-import { findNewerUploads } from './newer-uploads';
+import { chooseUploads, reportEarlierUploads } from './newer-uploads';
 import { Planner } from './planner';
 import { planCronJobs } from './scheduled-services';
 import {
@@ -229,9 +229,9 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
   const { services } = planner.convert(built, asDeployed);
   const converge = (pins: Pins): Convergence =>
     new Convergence(objects, { services, existing, pins, uploads: latest, flags: request });
-  const newer = findNewerUploads({ services, existing, latest, request, convergence: converge(built.pins) });
-  for (const image of newer.left.keys())
-    warn(undefined, `${image} has a newer upload, which --no-build does not deploy; add --force-recreate to take it`);
+  const uploadFacts = { services, existing, latest, request, convergence: converge(built.pins) };
+  const newer = chooseUploads(uploadFacts);
+  reportEarlierUploads(uploadFacts, newer, warn);
   const chosen = { ...built, pins: new Map([...newer.taken, ...built.pins]) };
   if (request.dryRun === true) return { ...chosen, plan: draft, facts: deployed };
 
@@ -250,7 +250,7 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
   const kept = outdated.flatMap((one) =>
     convergence.keepsVersions(one) ? [...readPins(convergence.findLive(one)?.spec?.template)] : [],
   );
-  const uploads = new Map([...latest, ...kept, ...chosen.pins]);
+  const uploads = new Map([...latest, ...newer.left, ...kept, ...chosen.pins]);
   const observer = new Observer(session, request.waitTimeout * 1000);
   const inspector = new ImageInspector({ objects, observer, warn, existing, uploads, pulled });
   const read = await inspector.inspect(outdated, deployed).catch((error: unknown) => {
