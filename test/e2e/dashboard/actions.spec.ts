@@ -149,7 +149,9 @@ describe('actions of the dashboard', () => {
 
     await member.keyboard.press('Escape');
     await member.getByRole('button', { name: 'Restart' }).click();
-    await dialog.getByText('migrate runs again').waitFor();
+    await dialog.getByText('web restarts').waitFor();
+    // The rollback without Jobs has withdrawn the migration of the other release.
+    expect(await dialog.getByRole('log').textContent()).not.toContain('migrate runs again');
     await dialog.getByLabel('Services').selectOption('web');
     await dialog.getByRole('button', { name: 'Show plan' }).click();
     await dialog.getByRole('button', { name: 'Restart' }).waitFor();

@@ -69,7 +69,7 @@ describe('the dashboard with a release controller', () => {
 
     await bob.press('Cancel', running);
     await bob.complete('Cancel the release');
-    const failed = page.getByRole('region', { name: 'Last failed release: #2 set web MODE' });
+    const failed = page.getByRole('region', { name: 'Cancelled release: #2 set web MODE' });
     await failed.getByText('Release 1 serves now').waitFor();
     await page.getByRole('row', { name: /^#2 set web MODE.* bob .*returned to #1/ }).waitFor();
     await page.getByRole('row', { name: /^#1 up.* ann .*Current/ }).waitFor();
