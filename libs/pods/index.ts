@@ -5,6 +5,7 @@ export {
   addressKeyAnnotation,
   deadlineGraceAnnotation,
   restartAnnotation,
+  runOnceAnnotation,
   signalAnnotation,
   startOnAttachAnnotation,
   staysExited,

@@ -16,3 +16,6 @@ export function staysExited(annotations: Readonly<Record<string, string>> | unde
   const policy = annotations?.[restartAnnotation];
   return policy === 'no' || (policy === 'on-failure' && exitCode === 0);
 }
+
+/** With `restartPolicy: Never`: a node that has lost the pod's containers, as after a restore, fails the pod and does not run it again. */
+export const runOnceAnnotation = 'nestor.dev/run-once';

@@ -1,6 +1,6 @@
 import { type ContainerStatus as ApiContainerStatus } from '#api';
 import { type DeepReadonly } from '#machinery';
-import { staysExited } from '#pods';
+import { runOnceAnnotation, staysExited } from '#pods';
 import { type ContainerStatus } from '#runtime';
 import { type Decision, hashAnnotation, type PodAction } from './pod-action';
 import { containersOf, type ContainerKind, type PodContainer } from './pod-containers';
@@ -84,7 +84,9 @@ function decideSandbox(view: PodView): Decision {
     return latest.state === 'exited' && latest.exitCode !== 0 && !shouldRestart(pod, spec, kind, latest.exitCode ?? 0);
   });
   // As upstream: a pod with restartPolicy Never gets no second sandbox after it has run a container.
-  const hasRun = (newest !== undefined && view.containers.length > 0) || hasReportedRun(pod);
+  // After a restore, other pods come back, because a Compose service without `restart` has this policy too.
+  const runsOnce = pod.metadata?.annotations?.[runOnceAnnotation] !== undefined;
+  const hasRun = (newest !== undefined && view.containers.length > 0) || (runsOnce && hasReportedRun(pod));
   const isSpent = pod.spec?.restartPolicy === 'Never' && hasRun;
   if (!wouldRun || hasFailedInit || isSpent) return decideTermination(view, finishing(view));
   const left = sandboxes

@@ -503,9 +503,14 @@ describe('pod worker', () => {
       expect(harness.runtime.takeCalls()).toEqual(['sandbox other', 'create main', 'start main']);
     });
 
-    it('fails a pod with restartPolicy Never whose container the runtime has lost, and does not run it again', async () => {
+    it('fails a run-once pod whose container the runtime has lost, and does not run it again', async () => {
       await harness.start();
-      harness.cluster.add(harness.pod('job', (pod) => (pod.spec!.restartPolicy = 'Never')));
+      harness.cluster.add(
+        harness.pod('job', (pod) => {
+          pod.spec!.restartPolicy = 'Never';
+          pod.metadata!.annotations = { 'nestor.dev/run-once': 'true' };
+        }),
+      );
       await harness.run(100);
       await harness.stop();
       for (const { id } of await harness.runtime.listContainers()) await harness.runtime.removeContainer(id);

@@ -341,3 +341,11 @@ async function startServices(
     goal: wait ? 'healthy' : 'started',
   }).run();
 }
+
+/** The services whose completion another service waits for, such as migrations. */
+export function listAwaited(dependencies: Readonly<Record<string, ServicePlan['dependencies']>>): string[] {
+  return Object.values(dependencies)
+    .flat()
+    .filter(({ condition }) => condition === 'service_completed_successfully')
+    .map(({ name }) => name);
+}

@@ -2,6 +2,7 @@
 import { objectId } from '#compose';
 import { isFinished, type RolloutProgress } from '#compose/releases';
 import { ApiError, formatTime, UserError } from '#machinery';
+import { listAwaited } from '../control/lifecycle';
 import { type Snapshot, takeSnapshot } from '../control/snapshot';
 import { isRunningJob } from '../control/workload-control';
 import { hasPods, isClaim, type LiveObject, serviceOf } from '../state/project-objects';
@@ -112,16 +113,14 @@ class ReleaseRun {
         records.push(before);
       }
     }
-    const awaited = Object.values(dependencies ?? {})
-      .flat()
-      .filter(({ condition }) => condition === 'service_completed_successfully');
+    const awaited = listAwaited(dependencies ?? {});
     const workers = now.owned.filter(isRunningJob).flatMap((job) => serviceOf(job) ?? []);
     await this.journal.save({
       phase: 'Running',
       // A release whose author was removed has kept its number, and has no record.
       number: nextNumber([...records, ...releases.map(({ status }) => status ?? {})]),
       startDigest: digestWithData(now),
-      workers: workers.filter((name) => !awaited.some((one) => one.name === name)),
+      workers: workers.filter((name) => !awaited.includes(name)),
       hasNoWayBack,
       message: null,
     });

@@ -3,7 +3,7 @@ import { resources, type Service } from '#api';
 import { type Manifest } from '#compose';
 import { pollUntil, UserError } from '#machinery';
 import { selectBlocking } from '../control/handover';
-import { recordedDependencies } from '../control/lifecycle';
+import { listAwaited, recordedDependencies } from '../control/lifecycle';
 import { uses } from '../control/removal';
 import { type Goal } from '../control/start-order';
 import { type Startable } from '../control/start-services';
@@ -47,6 +47,7 @@ export async function openFilesRollout(
   const { flags } = content;
   const pins = new Map(content.pins);
   const convergence = new Convergence(objects, {
+    awaited: listAwaited(content.dependencies),
     services: content.services,
     others: content.objects,
     existing,

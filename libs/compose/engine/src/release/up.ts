@@ -4,6 +4,7 @@ import { describeRelease, findCurrent, isFinished } from '#compose/releases';
 import { type Pins } from '#images/pins';
 import { UserError } from '#machinery';
 import { findPortChanges, hostsOf, selectBlocking } from '../control/handover';
+import { listAwaited } from '../control/lifecycle';
 import { hasData } from '../control/snapshot';
 import { canRoll, isRunningJob } from '../control/workload-control';
 import { whileHoldingVersions } from '../state/held-versions';
@@ -194,10 +195,8 @@ function reportDowngrades({ reporter }: Session, prepared: PreparedUp, records: 
 /** A migration that no release waits for any longer, for example after a timeout, may still be changing data. */
 function reportEndedMigrations({ reporter }: Session, { content, convergence, releases }: PreparedUp): void {
   if (releases === undefined || !releases.every(isFinished)) return;
-  const awaited = Object.values(content.dependencies)
-    .flat()
-    .filter(({ condition }) => condition === 'service_completed_successfully');
-  for (const service of content.services.filter(({ name }) => awaited.some((one) => one.name === name))) {
+  const awaited = listAwaited(content.dependencies);
+  for (const service of content.services.filter(({ name }) => awaited.includes(name))) {
     const live = convergence.findLive(service);
     if (live !== undefined && isRunningJob(live) && convergence.replaces(service))
       reporter.warn(

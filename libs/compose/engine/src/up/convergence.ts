@@ -11,7 +11,7 @@ import {
   selectPins,
 } from '#images/pins';
 import { type DeepReadonly, jsonEquals } from '#machinery';
-import { addressKeyAnnotation, restartAnnotation } from '#pods';
+import { addressKeyAnnotation, restartAnnotation, runOnceAnnotation } from '#pods';
 import { nameDomainPort } from '../control/handover';
 import {
   hasExited,
@@ -58,6 +58,8 @@ export interface ConvergenceRequest {
   readonly flags: UpRequest;
   /** The manifests other than the services' workloads, such as Services, Secrets and Ingresses. Only `apply` needs them. */
   readonly others?: readonly Manifest[];
+  /** The services whose completion others wait for. A restore must not repeat such a migration. */
+  readonly awaited?: readonly string[];
   /** See `hasStamp`. */
   readonly stamp?: string;
   /** For a rollout that goes on: `recreated`, as it was at its start. */
@@ -214,6 +216,7 @@ export class Convergence {
         : (await this.pinRollout(service, live))[pinAnnotation];
     const workload = this.annotate(service, {
       ...newPodAnnotations(service),
+      ...(this.request.awaited?.includes(service.name) && { [runOnceAnnotation]: 'true' }),
       ...(value && { [pinAnnotation]: value }),
     });
     addDigests(workload.spec?.template, ({ image = '' }) => service.images?.[image]?.digest);
