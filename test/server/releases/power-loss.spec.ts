@@ -44,7 +44,8 @@ describe('releases of an application with PostgreSQL on three servers', () => {
   }
 
   async function expectExit(command: HostCommand, code: number): Promise<string> {
-    expect([await command.exitCode, command.output]).toEqual([code, expect.any(String)]);
+    const exitCode = await command.exitCode;
+    if (exitCode !== code) throw new Error(`up exited with ${exitCode} instead of ${code}:\n${command.output}`);
     return command.output;
   }
 
@@ -73,7 +74,9 @@ describe('releases of an application with PostgreSQL on three servers', () => {
 
   it("finishes a release after its leader's machine loses power during the migration", async () => {
     const wait = 'until [ -n "$$(psql -h db -Atc "select * from signals")" ]; do sleep 1; done';
-    const release = deploy(`${wait}; psql -h db -c "insert into runs values ('once')"`);
+    // Just after the power cut, a lookup of db may fail. psql then exits with 2, and has written nothing.
+    const insert = `until psql -h db -c "insert into runs values ('once')"; do [ $$? = 2 ]; sleep 1; done`;
+    const release = deploy(`${wait}; ${insert}`);
     await release.printed(/Service migrate is running/);
     await lab.servers.cutPower(leader);
     // The network namespace outlives the machine, and would refuse connections. A machine without power is silent.
