@@ -150,7 +150,7 @@ describe('actions of the dashboard', () => {
     await member.keyboard.press('Escape');
     await member.getByRole('button', { name: 'Restart' }).click();
     await dialog.getByText('web restarts').waitFor();
-    // The rollback without Jobs has withdrawn the migration of the other release.
+    // The rollback skipped Jobs, so migrate still has the image of the release that was rolled back, and restart must skip it.
     expect(await dialog.getByRole('log').textContent()).not.toContain('migrate runs again');
     await dialog.getByLabel('Services').selectOption('web');
     await dialog.getByRole('button', { name: 'Show plan' }).click();

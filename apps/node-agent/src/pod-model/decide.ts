@@ -84,7 +84,7 @@ function decideSandbox(view: PodView): Decision {
     return latest.state === 'exited' && latest.exitCode !== 0 && !shouldRestart(pod, spec, kind, latest.exitCode ?? 0);
   });
   // As upstream: a pod with restartPolicy Never gets no second sandbox after it has run a container.
-  // After a restore, other pods come back, because a Compose service without `restart` has this policy too.
+  // Pods without the annotation start again after a restore: a Compose service without `restart` has restartPolicy Never too.
   const runsOnce = pod.metadata?.annotations?.[runOnceAnnotation] !== undefined;
   const hasRun = (newest !== undefined && view.containers.length > 0) || (runsOnce && hasReportedRun(pod));
   const isSpent = pod.spec?.restartPolicy === 'Never' && hasRun;

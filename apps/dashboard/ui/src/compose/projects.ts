@@ -42,7 +42,7 @@ export interface ComposeService {
   variables: Map<string, string[]>;
   /** Only for a scheduled service, in the syntax of cron. */
   schedule: string | undefined;
-  /** A Job of a release that has failed or was rolled back. It stays only for its log. */
+  /** Whether this is a Job whose release failed or was rolled back. Such a Job is kept only so that users can read its log. */
   isWithdrawn: boolean;
   /** Only for a service that runs once, and for the last run of a scheduled one. */
   job: { state: ServiceState; startedAt: string | undefined; failure: string | undefined } | undefined;
@@ -111,7 +111,7 @@ function describeJob(
   const findCondition = (type: string) => status?.conditions?.find((one) => one.type === type && one.status === 'True');
   const startedAt = status?.startTime;
   if (findCondition('Complete')) return { state: 'Completed', startedAt, failure: undefined };
-  // Kubernetes counts a stop as a failure.
+  // `compose stop` ends the Job's pod, and the Job controller then sets the condition Failed.
   const failed = isStopped ? undefined : findCondition('Failed');
   return { state: failed ? 'Failed' : podState, startedAt, failure: failed?.message };
 }

@@ -171,7 +171,7 @@ function belongsTo(object: LiveObject, services: readonly string[]): boolean {
   return services.some((name) => labelValue(name) === serviceOf(object));
 }
 
-/** The deployed workload that runs the service, of whatever kind. */
+/** The Deployment, DaemonSet, Job or CronJob that runs the Compose service. */
 export function findWorkload(service: string, existing: readonly LiveObject[]): LiveObject | undefined {
   return existing.find((one) => hasPods(one) && servicesIn(one).includes(labelValue(service)));
 }

@@ -191,7 +191,7 @@ export class ReleaseRecovery {
     return content.flags.rollback !== false && this.selectPausingServices(failedServices).length === 0;
   }
 
-  /** The failed and the replaced services that have `failure_action: pause` or `continue`. */
+  /** The services that prevent the automatic rollback: they failed or got new pods, and have `failure_action: pause` or `continue`. */
   private selectPausingServices(failedServices: readonly string[] = []): string[] {
     const { rollout } = this.journal.status;
     const started =

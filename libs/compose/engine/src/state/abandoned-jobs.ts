@@ -5,8 +5,8 @@ import { type LiveRelease } from './release-objects';
 import { hasStamp } from './revisions';
 
 /**
- * Whether the Job counts as withdrawn, because the release that has started it could not mark it: a restore has interrupted that
- * release, or its author was removed.
+ * Whether `start` and `restart` must skip the Job although it lacks the annotation `compose.nestor.dev/withdrawn`. A release cannot
+ * write that annotation if a restore from a backup interrupted it, or if its author was removed.
  * @param releases oldest first
  */
 export function isAbandoned(
@@ -20,7 +20,7 @@ export function isAbandoned(
   const lacksRecord = status?.number !== undefined && !records.some(({ id }) => id === metadata?.uid);
   const hasStoppedHalfway = status?.phase === 'Interrupted' || (status?.phase === 'Failed' && lacksRecord);
   if (!hasStoppedHalfway || status.workers?.includes(service)) return false;
-  // A later release that finds the Job running as it wants it leaves the stamp alone.
+  // A later release keeps an unchanged running Job, so the Job's `started-by` annotation still names the earlier release.
   return !releases.slice(index + 1).some((later) => hasDeployed(later, service));
 }
 

@@ -50,7 +50,7 @@ export async function chooseImages(
   };
 }
 
-/** The versions of uploaded images that the services run. If they differ, the version of the service `preferred` counts, and a withdrawn Job's least. */
+/** The versions of uploaded images that the services run. If they differ, the service `preferred` wins. A withdrawn Job's version is the last resort. */
 function findDeployedPins(existing: readonly LiveObject[], preferred: string, warn: Warn): Pins {
   const deployed: LiveWorkload[] = existing.filter(hasPods).map(asJob);
   const collectPins = (workloads: readonly LiveWorkload[]) =>

@@ -245,7 +245,7 @@ export class Convergence {
       : asBuilt(this.withUploads(service, pins));
   }
 
-  /** An `up` that builds nothing for a Job deploys what was uploaded for it, unless a rollback has withdrawn that. */
+  /** Whether the Job's next run keeps its image versions, as after a rollback. Otherwise it gets the latest uploads. */
   private keepsJobVersions(service: PlannedService, live: LiveWorkload | undefined): boolean {
     return this.keepsVersions(service, live) && (isPinned(live) || keepsDeployedImages(this.request.flags));
   }

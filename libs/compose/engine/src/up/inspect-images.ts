@@ -34,8 +34,8 @@ interface InspectionRequest {
 }
 
 /**
- * Whether `--pull always` has to stay in the service's pod template. That holds for a service of an earlier version, which has no
- * digest to compare with, and for a service whose pods have that policy already, because a change of it would replace them.
+ * Whether `--pull always` must set `imagePullPolicy: Always` in the service's pod template. It must if an older Nestor deployed the
+ * service, because no digest was recorded then. It also must if the template has that policy, because removing it would replace the pods.
  */
 export function pullsThroughPods(service: string, existing: readonly LiveObject[]): boolean {
   const live = findWorkload(service, existing);
@@ -53,7 +53,7 @@ export function readDeployedFacts(
   return new Map(
     services.flatMap(({ name, workload, schedule }) => {
       const id = objectId(schedule === undefined ? workload : { ...workload, kind: 'CronJob' });
-      // The target of `run` is converted as a Job, whatever kind of workload it is deployed as.
+      // `compose run` plans its service as a Job, but that service may be deployed as a Deployment or CronJob.
       const live = name === oneOff ? findWorkload(name, existing) : existing.find((one) => objectId(one) === id);
       const facts = readImageFacts(live);
       return facts === undefined ? [] : [[name, facts] as const];

@@ -14,7 +14,7 @@ interface UploadFacts {
   readonly request: UpRequest;
 }
 
-/** For the images of which a selected service runs an earlier upload than the latest. */
+/** What `up` does with each image that was uploaded again after a selected service was deployed. */
 interface UploadChoice {
   /** The versions that all selected services get. */
   readonly taken: Pins;
