@@ -49,10 +49,11 @@ const shared = {
   setupFilesAfterEnv: ['<rootDir>/tools/jest/seed.cjs', '<rootDir>/tools/jest/equal-buffers.cjs'],
   transform: transforms({ lazy: false }),
   // Components load their `index.ts` by `import('./index.js')`, as TypeScript demands. Optional parts are loaded the same way.
-  // The example of an operator imports the package that is built from libs/operator.
+  // The examples import the packages that are built from libs/microservices and libs/operator.
   moduleNameMapper: {
-    '^(\\./index|\\..*/(?:[\\w-]+\\.module|ca-session|cluster/list|edge-settings|nginx/[\\w-]+|schemas))\\.js$': '$1',
-    '^@nestor/operator$': '<rootDir>/libs/operator/index.ts',
+    '^(\\./index|\\..*/(?:[\\w-]+\\.module|ca-session|subscriber-(?:routes|server)|cluster/list|edge-settings|nginx/[\\w-]+|schemas))\\.js$':
+      '$1',
+    '^@nestor/(microservices|operator)$': '<rootDir>/libs/$1/index.ts',
   },
   // Published as ESM only; jest's module loader needs CommonJS.
   transformIgnorePatterns: [

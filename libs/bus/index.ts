@@ -15,5 +15,15 @@ export { withFaults } from './src/faults';
 export { type HeartbeatReceipt, heartbeatSubject, smallClusterNodes } from './src/heartbeats';
 export { type BusCredentials, type BusIdentity, inboxPrefix, requestSubjects } from './src/identity';
 export { createInProcessBus } from './src/in-process-bus';
-export { parseNatsSeed } from './src/nats-authenticator';
+export { authenticator, isNatsUserKey, parseNatsSeed, verifyNatsSignature } from './src/nats-authenticator';
 export { type BusFailover, type BusTls, createNatsBus } from './src/nats-bus';
+export { subjectMatcher } from './src/subjects';
+export {
+  busCredentialsPath,
+  busObjectsPath,
+  busReplayPath,
+  natsAlpnProtocol,
+  type ObjectPage,
+  type SubscriberGrant,
+  type SubscriberRequest,
+} from './src/subscribers';

@@ -56,6 +56,7 @@ export { type SignedRequest, ensurePki } from './src/ensure-pki';
 export { type KeptPki, keepPki } from './src/keep-pki';
 export { isKeyUsage, keyUsageNames } from './src/key-usages';
 export { type ClusterInfo, clusterInfoKubeconfig, kubeconfig, readClusterInfo } from './src/kubeconfig';
+export { type SubscriberClaims, SubscriberTokens } from './src/subscriber-tokens';
 export { createLegacyTokenReader, issueLegacyToken, type LegacyTokenClaims } from './src/legacy-tokens';
 export { KeyPairHolder, type RenewedKeyPair } from './src/renewed-key-pair';
 export { publicKeyPin } from './src/public-key-pin';

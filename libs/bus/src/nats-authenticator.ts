@@ -1,4 +1,4 @@
-import { createPrivateKey, type KeyObject, sign } from 'node:crypto';
+import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 import { type Authenticator } from 'nats';
 import { type BusCredentials } from './identity';
 
@@ -19,7 +19,23 @@ export function authenticator(credentials: () => BusCredentials): Authenticator 
 
 /** A seed has two bytes for its type, the key, and a checksum. */
 export function parseNatsSeed(seed: string): KeyObject {
-  const bits = seed.replaceAll(/./g, (digit) => BASE32.indexOf(digit).toString(2).padStart(5, '0'));
-  const key = Buffer.from((bits.match(/.{8}/g) ?? []).map((byte) => Number.parseInt(byte, 2))).subarray(2, 34);
+  const key = decodeKey(seed).subarray(2, 34);
   return createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, key]), format: 'der', type: 'pkcs8' });
+}
+
+/** Whether the text has the form of a user's public key: one byte for its type, the key, and a checksum. */
+export function isNatsUserKey(text: string): boolean {
+  return /^U[A-D][A-Z2-7]{54}$/.test(text);
+}
+
+/** Whether a client has signed a server's nonce with the seed of this key. @param signature in either form of base64 */
+export function verifyNatsSignature(publicKey: string, nonce: string, signature: string): boolean {
+  const x = decodeKey(publicKey).subarray(1, 33).toString('base64url');
+  const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' });
+  return verify(null, Buffer.from(nonce), key, Buffer.from(signature, 'base64'));
+}
+
+function decodeKey(text: string): Buffer {
+  const bits = text.replaceAll(/./g, (digit) => BASE32.indexOf(digit).toString(2).padStart(5, '0'));
+  return Buffer.from((bits.match(/.{8}/g) ?? []).map((byte) => Number.parseInt(byte, 2)));
 }

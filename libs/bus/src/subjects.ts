@@ -1,5 +1,5 @@
 /** Compiles a pattern of tokens, `*` (one token) and a trailing `>` (one or more), as in NATS. */
-function subjectMatcher(pattern: string): (subject: string) => boolean {
+export function subjectMatcher(pattern: string): (subject: string) => boolean {
   const prefix = literalPrefixOf(pattern);
   // Fast path for the most frequent kind, `nestor.api.>`.
   if (pattern === `${prefix}>`) return (subject) => subject.length > prefix.length && subject.startsWith(prefix);

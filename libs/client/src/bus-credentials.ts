@@ -1,8 +1,8 @@
-import { type BusCredentials, type BusIdentity } from '#bus';
+import { type BusCredentials, busCredentialsPath, type BusIdentity } from '#bus';
 import { ApiError, scaleTimeout, type Timer, delay, unlessAborted } from '#machinery';
 import { createBusKey } from '#pki';
 import { createHttpClient } from './http-client';
-import { BUS_CREDENTIALS_PATH, KnownServers, type KnownServersOptions } from './known-servers';
+import { KnownServers, type KnownServersOptions } from './known-servers';
 
 export interface BusCredentialsOptions extends KnownServersOptions {
   /** The URLs of gateways, `https://host:port`. Any one of them can issue credentials, as can those that they report. */
@@ -138,7 +138,7 @@ class Renewal implements RenewedBusIdentity {
     });
     try {
       const body = { publicKey: busKey.publicKey };
-      const post = () => client.raw({ method: 'POST', path: BUS_CREDENTIALS_PATH, body });
+      const post = () => client.raw({ method: 'POST', path: busCredentialsPath, body });
       // The client's deadline does not cover connecting, which it retries for almost a minute if the machine drops packets.
       const response = await (deadlineMs === undefined
         ? post()
@@ -146,6 +146,8 @@ class Renewal implements RenewedBusIdentity {
       const { token, expiresAt } = response as { token?: unknown; expiresAt?: unknown };
       if (typeof token !== 'string' || typeof expiresAt !== 'number')
         throw new Error('the response of the gateway has no credentials');
+      if ('subjects' in (response as object))
+        throw new Error(`${this.user} is no component of this cluster, or the cluster has no brokers`);
       this.servers.update(response);
       return { token, seed: busKey.seed, expiresAt };
     } finally {

@@ -1,9 +1,8 @@
-import { type Bus } from '#bus';
+import { type Bus, busCredentialsPath } from '#bus';
 import { isStringList, jsonEquals, scaleTimeout, type Timer } from '#machinery';
 import { type BaseDependencies } from '#telemetry';
 import { createBusClient } from './bus-client';
 
-export const BUS_CREDENTIALS_PATH = '/nestor/v1/bus-credentials';
 const POLL_MS = scaleTimeout(5_000);
 
 export interface KnownServersOptions extends BaseDependencies {
@@ -53,7 +52,7 @@ export class KnownServers {
     let pollMs = POLL_MS;
     const ask = (): void =>
       void client
-        .raw({ method: 'GET', path: BUS_CREDENTIALS_PATH })
+        .raw({ method: 'GET', path: busCredentialsPath })
         .then((response) => {
           pollMs = Math.max(POLL_MS, (response as { pollMs?: number }).pollMs ?? 0);
           this.update(response);

@@ -12,6 +12,7 @@ import { PathHandler } from './non-resource/path-handler';
 import { Patcher } from './patcher';
 import { ResourceHandlers } from './resource-handlers';
 import { TokenReviewHandler } from './reviews/authentication-reviews';
+import { SubscriberApi } from './subscribers/subscriber-api';
 import { BindingHandler } from './subresources/binding';
 import { ComponentStatusHandler } from './subresources/component-statuses';
 import { EvictionHandler } from './subresources/eviction';
@@ -37,11 +38,12 @@ import { WithoutUpgradeHandler } from './subresources/without-upgrade';
     ResourceHandlers,
     ScaleHandler,
     Subresources,
+    SubscriberApi,
     TokenHandler,
     TokenReviewHandler,
     WithoutUpgradeHandler,
     Writer,
   ],
-  exports: [ApiServer, Writer],
+  exports: [ApiServer, SubscriberApi, Writer],
 })
 export class ApiModule {}

@@ -19,7 +19,7 @@ import * as sharedPort from '../../../../apps/store/src/shared-port';
 import * as natsAuthenticator from '../../../../libs/bus/src/nats-authenticator';
 import * as natsBus from '../../../../libs/bus/src/nats-bus';
 import * as httpClient from '../../../../libs/client/src/http-client';
-import { BUS_CREDENTIALS_PATH } from '../../../../libs/client/src/known-servers';
+import { busCredentialsPath } from '../../../../libs/bus/src/subscribers';
 import * as busInformer from '../../../../libs/controller/src/bus-informer';
 import * as jsonText from '../../../../libs/machinery/src/json-text';
 import * as busKeys from '../../../../libs/pki/src/bus-operator';
@@ -172,7 +172,7 @@ function installApi(): void {
   // This route reads the bytes of the body, which only a request over HTTPS has.
   replace(busRequest, 'readBusRequest', (readBusRequest) => (payload, user) => {
     const request = readBusRequest(payload, user);
-    if (request.method !== 'POST' || request.path !== BUS_CREDENTIALS_PATH) return request;
+    if (request.method !== 'POST' || request.path !== busCredentialsPath) return request;
     const bytes = Buffer.from(JSON.stringify(request.body.value));
     return Object.assign(request, { body: { ...request.body, bytes: async () => bytes } });
   });

@@ -2,11 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rbac } from '#api';
-import { apiSubject, base32, eventSubject, heartbeatSubject, inboxPrefix } from '#bus';
+import { apiSubject, base32, busCredentialsPath, eventSubject, heartbeatSubject, inboxPrefix } from '#bus';
 import { logSubject } from '#bus/log-batches';
 import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
 import { createBusKey, ensureBusOperator } from '#pki';
-import { busCredentialsPath } from '../../auth/authz/union-authorizer';
 import { type ApiRequest } from '../../core/request/api-request';
 import { jsonResult } from '../../core/request/api-result';
 import { type TestResponse, type Harness, startHarness } from '../../testing/harness';
@@ -145,13 +144,18 @@ describe('credentials for the bus', () => {
   });
 
   it.each([
-    ['that is not a component', 'admin'],
     ['with the name of a node but without its group', 'system:node:fraud'],
     ['without credentials', ''],
   ])('are denied to a user %s', async (_, user) => {
     const response = await ask(user);
     expect(response.status).toBe(403);
     expect(response.body).toMatchObject({ kind: 'Status', reason: 'Forbidden' });
+  });
+
+  it('are not signed by the account for a user that is no component, so brokers refuse them', async () => {
+    const response = await ask('admin');
+    expect(response.status).toBe(201);
+    expect(claimsOf(response)).not.toHaveProperty('iss');
   });
 
   it('are denied with an invalid token', async () => expect((await ask('nobody')).status).toBe(401));

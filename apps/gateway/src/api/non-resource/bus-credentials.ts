@@ -1,14 +1,21 @@
 import { type DeclaredRole, peerView, resources as builtIn } from '#api';
-import { eventSubject, heartbeatSubject, idleSubject, inboxPrefix, nodeSubject, requestSubjects } from '#bus';
+import {
+  busCredentialsPath,
+  eventSubject,
+  heartbeatSubject,
+  idleSubject,
+  inboxPrefix,
+  nodeSubject,
+  requestSubjects,
+} from '#bus';
 import { componentLogSubject, logQueue, logReadySubject, logSubject } from '#bus/log-batches';
 import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
 import { type UserInfo } from '#kinds';
-import { ApiError, type Clock, badRequest, genericServerResponse, scaleTimeout, tryParseJson } from '#machinery';
+import { type Clock, badRequest, genericServerResponse, isObject, scaleTimeout, tryParseJson } from '#machinery';
 import { type BusPermissions, issueBusToken } from '#pki';
 import { users as componentUsers } from '#process';
 import { authenticated } from '../../auth/authn/authenticator';
 import { type Authorizer, resourceAttributes, type ResourceRequest } from '../../auth/authz/attributes';
-import { busCredentialsPath } from '../../auth/authz/union-authorizer';
 import { type GatewayConfig } from '../../config';
 import { type ApiRequest } from '../../core/request/api-request';
 import { jsonResult } from '../../core/request/api-result';
@@ -38,6 +45,8 @@ export interface BusCredentialsOptions extends NonNullable<GatewayConfig['bus']>
  * `get` `nodes/metrics` may subscribe to the reports of all nodes and read the metrics of all components, and those that may `get` `nodes/log`
  * receive their logs.
  *
+ * Users that are neither components nor nodes get no credentials for a broker. `SubscriberRoutes` serves them.
+ *
  * Gateways of `nestor server` add the URLs of all `gateways`, and respond to `GET` with the two lists alone.
  */
 export function busCredentialsRoute(options: BusCredentialsOptions): PathRoute {
@@ -47,13 +56,13 @@ export function busCredentialsRoute(options: BusCredentialsOptions): PathRoute {
     if (request.method !== 'POST' && !isList) throw genericServerResponse(405);
     const { user } = request;
     const actsAs = options.actsAs(user.name) ?? (isNode(user) ? [] : undefined);
-    if (actsAs === undefined) throw notForYou(user);
+    if (actsAs === undefined) return undefined;
     const servers = await serversOf(options);
     if (isList) {
       const pollMs = Math.min(LONGEST_POLL_MS, POLL_MS_PER_NODE * options.table.require(builtIn.nodes).cache.size);
       return jsonResult(200, { ...servers, ...(isNode(user) && { pollMs }) });
     }
-    const publicKey = await publicKeyOf(request);
+    const { publicKey } = await readCredentialsRequest(request);
     const expiresAt = options.clock.now() + lifetimeMs;
     const token = await issueBusToken(options.accountSeed, {
       user: user.name,
@@ -146,22 +155,18 @@ function isAllowed(authorizer: Authorizer, user: UserInfo, request: ResourceRequ
   return authorizer.authorize(resourceAttributes(user, request)).allowed;
 }
 
-function isNode({ name, groups }: UserInfo): boolean {
+export function isNode({ name, groups }: UserInfo): boolean {
   return name.startsWith(nodePrefix) && groups.includes('system:nodes');
 }
 
-async function publicKeyOf({ body }: ApiRequest): Promise<string> {
+/** @throws BadRequest */
+export async function readCredentialsRequest({
+  body,
+}: ApiRequest): Promise<{ publicKey: string } & Record<string, unknown>> {
   const bytes = await body.bytes();
   if (bytes === undefined || bytes.length > longestBody) throw badRequest('send {"publicKey": "U…"}');
   const value = tryParseJson(bytes.toString('utf8'));
   if (value === undefined) throw badRequest('the body is not JSON');
-  const { publicKey } = (value ?? {}) as { publicKey?: unknown };
-  if (typeof publicKey !== 'string') throw badRequest('publicKey: Required value');
-  return publicKey;
-}
-
-function notForYou({ name }: UserInfo): ApiError {
-  const message = `user ${JSON.stringify(name)} is no component of this cluster and gets no credentials for its bus`;
-  const { details: _, ...status } = genericServerResponse(403).status;
-  return new ApiError({ ...status, message });
+  if (!isObject(value) || typeof value['publicKey'] !== 'string') throw badRequest('publicKey: Required value');
+  return { ...value, publicKey: value['publicKey'] };
 }

@@ -17,6 +17,7 @@ import { problemsRoute } from '../../extensions/problems/problems-route';
 import { DashboardProxy } from '../../extensions/proxy/dashboard-proxy';
 import { ChangeLog } from '../../storage/changes/change-log';
 import { changesRoute } from '../../storage/changes/changes-route';
+import { SubscriberApi } from '../subscribers/subscriber-api';
 import { busCredentialsRoute } from './bus-credentials';
 import { healthChecks, healthRoute } from './health';
 import { issuerRoute } from './issuer';
@@ -39,6 +40,7 @@ export class PathHandler {
     tokenKeys: ServiceAccountKeys,
     dashboard: DashboardProxy,
     problems: ProblemFinder,
+    subscribers: SubscriberApi,
     @Inject(AUTHORIZER) authorizer: Authorizer,
     @Inject(CONFIG) config: GatewayConfig,
     @Inject(STORE) store: KeyValueStore,
@@ -72,6 +74,7 @@ export class PathHandler {
       ...(bus === undefined
         ? []
         : [busCredentialsRoute({ ...bus, groupsOf, authorizer, table, roles: config.roles, clock })]),
+      subscribers.route,
     ];
   }
 

@@ -1,14 +1,13 @@
 import { Injectable } from '@nestjs/common';
+import { busCredentialsPath, busObjectsPath, busReplayPath } from '#bus';
 import { problemsPath } from '#diagnosis';
 import { type Attributes, type Authorizer, type Verdict } from './attributes';
 import { NodeAuthorizer } from './node/node-authorizer';
 import { RbacAuthorizer } from './rbac-authorizer';
 import { TeamAuthorizer } from './team-authorizer';
 
-/** Path at which components request NATS credentials. */
-export const busCredentialsPath = '/nestor/v1/bus-credentials';
 /** Everybody may call these paths, since their handlers check the user. */
-const selfCheckingPaths = [busCredentialsPath, problemsPath];
+const selfCheckingPaths = [busCredentialsPath, busObjectsPath, busReplayPath, problemsPath];
 
 /**
  * Asks the authorizers in order; the first that allows decides. A denial has the reasons of all of them, as upstream's

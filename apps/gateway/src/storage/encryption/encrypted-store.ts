@@ -67,7 +67,11 @@ export function encryptStore(store: KeyValueStore, encryption: Encryption): KeyV
         onBatch: (batch) =>
           handler.onBatch({
             ...batch,
-            events: batch.events.map((event) => (event.type === 'put' ? { ...event, kv: open(event.kv) } : event)),
+            events: batch.events.map(({ type, kv, prevKv }) => ({
+              type,
+              kv: type === 'put' ? open(kv) : kv,
+              ...(prevKv !== undefined && { prevKv: open(prevKv) }),
+            })),
           }),
         onEnd: (error) => handler.onEnd(error),
       }),

@@ -25,7 +25,7 @@ import { ResourceTable } from '../../core/resources/resource-table';
 import { type ServedResource } from '../../core/resources/served-resource';
 import { BUS, CLOCK, ELECTOR } from '../../core/tokens';
 import { concernsPeers, toPeerEvent } from './peer-view';
-import { publishedObject } from './published-object';
+import { publishedObject } from '../../core/resources/published-object';
 
 /** Interval between heartbeats: empty intervals that show that no event was lost. */
 const heartbeatMs = 1000;

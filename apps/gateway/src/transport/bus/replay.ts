@@ -2,7 +2,7 @@ import { type EventMessage, type ObjectEvent } from '#bus';
 import { ApiError, type Status, badRequest } from '#machinery';
 import { type WatchEvent, type WatchResult } from '../../core/request/api-result';
 import { VersionedObject } from '../../core/cache/versioned-object';
-import { publishedObject } from './published-object';
+import { publishedObject } from '../../core/resources/published-object';
 
 /** Events per response. The caller requests the rest with another replay. */
 const maximumEvents = 1000;

@@ -10,6 +10,7 @@ import { FlowControlModule } from '../flow-control/flow-control.module';
 import { PodStreams } from '../streams/pod-streams';
 import { HttpAdapter } from './http-adapter';
 import { ServerService } from './server.service';
+import { SubscriberPort } from './subscriber-port';
 import { UpgradeProxy } from './upgrade-proxy';
 
 /** The HTTPS server. Requests take no Nest route, since the gateway parses their paths (docs/internals/adr/0038-where-nest-is-not-used.md). */
@@ -24,7 +25,7 @@ import { UpgradeProxy } from './upgrade-proxy';
     ProxyModule,
     StorageModule,
   ],
-  providers: [HttpAdapter, PodStreams, ServerService, UpgradeProxy],
+  providers: [HttpAdapter, PodStreams, ServerService, SubscriberPort, UpgradeProxy],
   exports: [ServerService],
 })
 export class HttpModule {}

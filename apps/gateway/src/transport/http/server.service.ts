@@ -17,6 +17,7 @@ import { GatewayMetrics } from '../../core/metrics/gateway-metrics';
 import { CLOCK, CONFIG, LOGGER } from '../../core/tokens';
 import { HttpAdapter } from './http-adapter';
 import { Listener } from './server';
+import { isNatsWebSocket, SubscriberPort } from './subscriber-port';
 import { UpgradeProxy } from './upgrade-proxy';
 
 /** Time for pending requests on stop. */
@@ -36,6 +37,7 @@ export class ServerService implements OnApplicationBootstrap, OnModuleDestroy, B
     private readonly status: GatewayStatus,
     private readonly http: HttpAdapter,
     private readonly upgrades: UpgradeProxy,
+    private readonly subscribers: SubscriberPort,
     private readonly metrics: GatewayMetrics,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
@@ -52,7 +54,11 @@ export class ServerService implements OnApplicationBootstrap, OnModuleDestroy, B
     const server = httpAdapter.getHttpServer() as Server;
     const listener = new Listener(server, this.clock, {
       request: (exchange) => void this.http.handle(exchange),
-      upgrade: (request, socket, head) => this.upgrades.handle(this.http, request, socket, head),
+      upgrade: (incoming, client, head) => {
+        if (isNatsWebSocket(incoming)) this.subscribers.acceptWebSocket({ incoming, client, head });
+        else this.upgrades.handle(this.http, incoming, client, head);
+      },
+      subscriber: (socket) => this.subscribers.acceptSocket(socket),
       tooManyCancellations: ({ remoteAddress }) => {
         this.metrics.cancellingConnections.inc();
         this.logger.warn(
@@ -96,6 +102,7 @@ export class ServerService implements OnApplicationBootstrap, OnModuleDestroy, B
     this.config.shared?.close();
     this.http.endWatches();
     this.upgrades.stop();
+    this.subscribers.stop();
     await this.listener?.close(drainMs);
   }
 }

@@ -4,6 +4,7 @@ import { type Socket } from 'node:net';
 import { type Duplex } from 'node:stream';
 import { type TLSSocket } from 'node:tls';
 import { FastifyAdapter } from '@nestjs/platform-fastify';
+import { natsAlpnProtocol } from '#bus';
 import { type Clock } from '#machinery';
 import { rejectMalformedRequest, bufferPausedConnections, rememberDeletion, schemaController } from '#streaming';
 import { type GatewayConfig } from '../../config';
@@ -27,7 +28,7 @@ export function createAdapter(config: GatewayConfig): FastifyAdapter {
     requestCert: true,
     // Requests without a certificate may have a token.
     rejectUnauthorized: false,
-    ALPNProtocols: ['h2', 'http/1.1'],
+    ALPNProtocols: ['h2', 'http/1.1', natsAlpnProtocol],
     maxHeaderSize: maximumHeaderBytes,
     // Watches and uploads may take long; only the headers must arrive in time.
     requestTimeout: 0,
@@ -49,11 +50,13 @@ export function createAdapter(config: GatewayConfig): FastifyAdapter {
 export interface Handlers {
   request(exchange: Exchange): void;
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void;
+  /** A client has asked for the NATS protocol. */
+  subscriber(socket: Duplex): void;
   /** An HTTP/2 connection is about to get GOAWAY. */
   readonly tooManyCancellations: (socket: Socket) => void;
 }
 
-/** Manages the listening socket and its connections. Clients choose HTTP/2 or HTTP/1.1 by ALPN. */
+/** Manages the listening socket and its connections. Clients choose HTTP/2, HTTP/1.1 or NATS by ALPN. */
 export class Listener {
   /** Number of requests so far. */
   requests = 0;
@@ -119,6 +122,7 @@ export class Listener {
     const [serveHttp1] = server.listeners('secureConnection') as [(this: Server, socket: TLSSocket) => void];
     server.off('secureConnection', serveHttp1).on('secureConnection', (socket: TLSSocket) => {
       if (socket.alpnProtocol === 'h2') this.http2.serve(socket);
+      else if (socket.alpnProtocol === natsAlpnProtocol) this.handlers.subscriber(socket);
       else serveHttp1.call(server, socket);
       this.track(socket);
     });

@@ -8,11 +8,15 @@ const maximumMessageBytes = 4 * 1024 * 1024;
  * Completes a WebSocket handshake. An invalid handshake is served with an error, the connection is closed, and the
  * promise never settles.
  */
-export function acceptWebSocket({ incoming, client, head }: Upgrade, protocol: string): Promise<WebSocket> {
+export function acceptWebSocket(
+  { incoming, client, head }: Upgrade,
+  protocol: string,
+  maxPayload = maximumMessageBytes,
+): Promise<WebSocket> {
   const server = new WebSocketServer({
     noServer: true,
     clientTracking: false,
-    maxPayload: maximumMessageBytes,
+    maxPayload,
     handleProtocols: () => protocol,
   });
   return new Promise((resolve) =>

@@ -1,6 +1,6 @@
 import { resources } from '#api';
 import { type DeepReadonly, type KubernetesObject, type ObjectMeta } from '#machinery';
-import { type ServedResource } from '../../core/resources/served-resource';
+import { type ServedResource } from './served-resource';
 
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration';
 

@@ -1,0 +1,61 @@
+import { type EventMessage } from '#bus';
+import { encodeJson } from '#machinery';
+import { type Logger } from '#telemetry';
+import { type EventHistory } from '../../api/subscribers/event-history';
+import { type CacheFeed } from '../../core/cache/cache-feed';
+import { type ServedResource } from '../../core/resources/served-resource';
+
+export interface EncodedMessage {
+  readonly rev: number;
+  /** The cache has further events after `rev`. */
+  readonly hasMore: boolean;
+  readonly payload: Buffer;
+}
+
+interface SharedMessage {
+  readonly after: number;
+  readonly revision: number;
+  readonly encoded: Promise<EncodedMessage>;
+}
+
+/** Encodes the messages of subscribers from the watch cache. Subscribers that are at the same revision share one. */
+export class MessageSource {
+  private readonly latest = new WeakMap<ServedResource, SharedMessage>();
+
+  constructor(
+    private readonly feed: CacheFeed,
+    private readonly history: EventHistory,
+    private readonly logger: Logger,
+  ) {}
+
+  /** Begins a subscription, or tells a subscriber that it has missed events: an empty interval at the present revision. */
+  present(): EncodedMessage {
+    const { revision } = this.feed;
+    return encode({ prev: revision, rev: revision, events: [] });
+  }
+
+  /** The message that follows the revision `after`, or else `present`. Never rejects. */
+  next(resource: ServedResource, after: number): Promise<EncodedMessage> {
+    const { revision } = this.feed;
+    const shared = this.latest.get(resource);
+    if (shared?.after === after && shared.revision === revision) return shared.encoded;
+    const encoded = this.read(resource, after);
+    this.latest.set(resource, { after, revision, encoded });
+    return encoded;
+  }
+
+  private async read(resource: ServedResource, after: number): Promise<EncodedMessage> {
+    try {
+      const message = await this.history.readCached(resource, after);
+      return message === undefined ? this.present() : encode(message);
+    } catch (error) {
+      // The subscriber sees a gap, and gets this error when it requests the replay.
+      this.logger.warn({ err: error, resource: resource.definition.plural }, 'cannot send events to a subscriber');
+      return this.present();
+    }
+  }
+}
+
+function encode({ prev, rev, events, more }: EventMessage): EncodedMessage {
+  return { rev, hasMore: more === true, payload: Buffer.from(encodeJson({ prev, rev, events })) };
+}
