@@ -20,8 +20,10 @@ export { type BusFailover, type BusTls, createNatsBus } from './src/nats-bus';
 export { subjectMatcher } from './src/subjects';
 export {
   busCredentialsPath,
+  type BusMessage,
   busObjectsPath,
   busReplayPath,
+  defaultExpirationSeconds,
   natsAlpnProtocol,
   type ObjectPage,
   type SubscriberGrant,

@@ -1,7 +1,7 @@
 /** The package `@nestor/operator`, also `nestor/operator`: operators for any Kubernetes. See README.md and docs/develop/operators.md. */
 export { type Resource, resources } from '#api';
 export type * from '#api/types';
-export { type Connection, type RawCall, type Reply, TransportError, type WatchEvent } from '#client';
+export { connect, type Connection, type RawCall, type Reply, TransportError, type WatchEvent } from '#client';
 export {
   type ControlledIndex,
   type Informer,
@@ -46,7 +46,6 @@ export {
   type ObjectOf,
   type Stored,
 } from './src/resources/define-resource';
-export { connect } from './src/runtime/connect';
 export { runOperator } from './src/runtime/run-operator';
 export { type RunningOperator, startOperator } from './src/runtime/start-operator';
 export { type StartOptions } from './src/runtime/start-options';

@@ -1,15 +1,24 @@
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
+import { type ObjectEvent } from './event-message';
 
 // What gateways and the clients of the public bus agree on. docs/reference/bus.md describes it for other clients.
 
 /** Where components and subscribers get their credentials. */
 export const busCredentialsPath = '/nestor/v1/bus-credentials';
-/** `?subject=…&after=<revision>` responds with an `EventMessage`. */
+/** `?subject=…&after=<revision>` responds with a `BusMessage`. */
 export const busReplayPath = '/nestor/v1/bus-replay';
 /** `?subject=…&continue=…` responds with an `ObjectPage`. */
 export const busObjectsPath = '/nestor/v1/bus-objects';
 /** The ALPN name with which a client asks the API's port for the NATS protocol instead of HTTP. */
 export const natsAlpnProtocol = 'nats';
+export const defaultExpirationSeconds = 3600;
+
+/** All changes of one resource after the revision `prev`, up to and including `rev`. It is the public part of an `EventMessage`. */
+export interface BusMessage {
+  readonly prev: number;
+  readonly rev: number;
+  readonly events: readonly ObjectEvent[];
+}
 
 export interface SubscriberRequest {
   /** The public key of a NATS user, `U…`. */

@@ -102,7 +102,7 @@ export async function streamOptionsOf(access: ServerAccess): Promise<RequestOpti
   return { headers, defaultPort: 443, createConnection: () => connect({ ...tls, socket }) };
 }
 
-async function tlsOptionsOf({
+export async function tlsOptionsOf({
   server,
   ca,
   cert,

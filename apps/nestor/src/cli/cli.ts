@@ -2,6 +2,7 @@ import { Command, CommanderError } from 'commander';
 import { version } from '#cluster';
 import { UserError } from '#machinery';
 import { ChildExit } from '#terminal';
+import { addBusCommands } from '../bus/bus-commands';
 import { addClusterCommands } from '../cluster/cluster-commands';
 import { addComposeCommands } from '../compose/compose-commands';
 import { addDiagnosisCommands } from '../diagnosis/diagnosis-commands';
@@ -9,7 +10,7 @@ import { addFederationCommands } from '../federation/federation-commands';
 import { addImageCommands } from '../image/image-commands';
 import { addMonitoringCommands } from '../monitoring/monitoring-commands';
 import { addNodeCommands } from '../node/node-commands';
-import { addOperatorCommands } from '../operator/operator-commands';
+import { addMicroserviceCommands, addOperatorCommands } from '../operator/operator-commands';
 import { integer } from '../options/parsers';
 import { addPkiCommands } from '../pki/pki-commands';
 import { addServerCommands } from '../server/server-commands';
@@ -83,6 +84,8 @@ function addAllCommands(root: Command): void {
   addTeamCommands(root);
   addUserCommands(root);
   addOperatorCommands(root.command('operator').description('write an operator in TypeScript, for any Kubernetes'));
+  addMicroserviceCommands(root.command('microservice').description('write a NestJS service that reacts to the bus'));
+  addBusCommands(root.command('bus').description("the events on the cluster's bus, and credentials for NATS clients"));
   addComposeCommands(root);
   addSupportCommands(root);
   addPkiCommands(

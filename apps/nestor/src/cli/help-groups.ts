@@ -4,7 +4,7 @@ import { type Command } from 'commander';
 const groups: Readonly<Record<string, readonly string[]>> = {
   'Run a cluster on this machine:': ['up', 'status', 'down', 'list', 'kubeconfig', 'config', 'snapshot'],
   'Develop an application:': ['image', 'compose', 'why', 'check', 'logs', 'dashboard', 'advise', 'spread'],
-  'Test, and write operators:': ['test', 'explore', 'operator'],
+  'Test, and write operators and microservices:': ['test', 'explore', 'operator', 'microservice', 'bus'],
   'Operate servers:': ['server', 'node', 'team', 'user', 'volume', 'upgrade', 'token', 'pki', 'support-bundle'],
   'Set up components by hand:': ['run', 'store', 'federation'],
   'About Nestor:': ['version', 'completion'],

@@ -32,7 +32,7 @@ const changesDirectory = /^(up|down|snapshot \w+|node (join|reset)|store (trio|s
 const needsName = /^(up|config|down|snapshot restore|node \w+|store trio)$/;
 /** These take a context of the kubeconfig in the data directory. */
 const combinesContext = /^(why|compose [\w-]+)$/;
-const worksFromLaptop = /^(image|status|spread|server backup|volume|team|user)\b/;
+const worksFromLaptop = /^(bus|image|status|spread|server backup|volume|team|user)\b/;
 
 /**
  * Sets the option `dataDir` of a command, and `isRemote` for the context of a cluster on another machine. Every command gets its cluster

@@ -4,10 +4,9 @@ import { createServer } from 'node:https';
 import { type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { HttpConnection } from '#client';
+import { connect, HttpConnection, inClusterAccess } from '#client';
 import { kubeconfig } from '#pki';
 import { renewCertificates } from '../webhooks/certificates';
-import { connect, inClusterAccess } from './connect';
 import { optionsFrom } from './run-operator';
 
 const directory = mkdtempSync(join(tmpdir(), 'nestor-connect-'));

@@ -1,10 +1,10 @@
 import { type Type } from '@nestjs/common';
+import { usesServiceAccount } from '#client';
 import { asError, errorMessage } from '#machinery';
 import { onStopSignal } from '#process';
 import { createLogger } from '#telemetry';
 import { podPorts } from '../manifests/operator-manifests';
 import { definitionOf } from '../operator';
-import { usesServiceAccount } from './connect';
 import { startOperator } from './start-operator';
 import { type StartOptions } from './start-options';
 

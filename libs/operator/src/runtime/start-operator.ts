@@ -1,8 +1,8 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { type Type } from '@nestjs/common';
+import { connect } from '#client';
 import { checkOptions } from '../definition-error';
 import { definitionOf } from '../operator';
-import { connect } from './connect';
 import { OperatorRuntime } from './operator-runtime';
 import { type StartOptions, startOptions } from './start-options';
 

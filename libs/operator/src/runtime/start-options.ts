@@ -1,7 +1,6 @@
-import { type Connection } from '#client';
+import { type Connection, type ConnectOptions } from '#client';
 import { type Clock } from '#machinery';
 import { type Logger } from '#telemetry';
-import { type ConnectOptions } from './connect';
 
 export interface ElectionOptions {
   /** Unique to this replica. Default: the host name with a random suffix. */

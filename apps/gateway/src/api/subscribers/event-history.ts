@@ -67,7 +67,7 @@ export class EventHistory {
     const cached = this.readCached(resource, after);
     if (cached !== undefined) return cached;
     const { rev, events } = await this.storeReads.run(() => guard(this.readStore(resource, after)));
-    return { ...(await toMessage(resource, after, rev, events)), more: true };
+    return toMessage(resource, after, rev, events);
   }
 
   /** @param continueToken '' for the first page, which has the latest revision */

@@ -8,6 +8,8 @@ import { forbiddenBy } from '../../auth/authz/forbidden';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { type ServedResource } from '../../core/resources/served-resource';
 
+const whyClusterScope = 'the bus has the events of all namespaces; for those of one, use kubectl get --watch';
+
 /** The subjects of the public bus: one for each resource. Whoever may watch a resource in all namespaces may subscribe to its subject. */
 @Injectable()
 export class PublicSubjects {
@@ -43,8 +45,8 @@ export class PublicSubjects {
     if (allowed.length > 0) return allowed;
     if (matching.length === 0) throw this.noSuchSubject(pattern);
     const resource = this.find(pattern);
-    if (resource !== undefined) throw forbiddenBy(watchAttributes(user, resource), '');
-    const message = `User ${goQuote(user.name)} cannot watch any resource of ${pattern} at the cluster scope`;
+    if (resource !== undefined) throw forbiddenBy(watchAttributes(user, resource), whyClusterScope);
+    const message = `User ${goQuote(user.name)} cannot watch any resource of ${pattern} at the cluster scope: ${whyClusterScope}`;
     throw new ApiError({ ...genericServerResponse(403).status, message });
   }
 

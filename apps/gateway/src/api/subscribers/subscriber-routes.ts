@@ -1,5 +1,13 @@
 import { Injectable } from '@nestjs/common';
-import { busCredentialsPath, busObjectsPath, isNatsUserKey, type SubscriberGrant, type SubscriberRequest } from '#bus';
+import {
+  busCredentialsPath,
+  type BusMessage,
+  busObjectsPath,
+  defaultExpirationSeconds,
+  isNatsUserKey,
+  type SubscriberGrant,
+  type SubscriberRequest,
+} from '#bus';
 import { badRequest, genericServerResponse, isStringList, systemClock } from '#machinery';
 import { SubscriberTokens } from '#pki';
 import { anonymous } from '../../auth/authn/authenticator';
@@ -13,7 +21,6 @@ import { EventHistory } from './event-history';
 import { PublicSubjects } from './public-subjects';
 
 const allSubjects = 'nestor.event.>';
-const defaultLifetimeSeconds = 3600;
 const longestLifetimeSeconds = 24 * 3600;
 const maximumSubjects = 256;
 
@@ -37,7 +44,8 @@ export class SubscriberRoutes {
       return jsonResult(200, await this.history.listPage(resource, query.get('continue') ?? ''));
     const after = query.get('after') ?? '';
     if (!/^[1-9]\d{0,14}$/.test(after)) throw badRequest('after: must be a revision');
-    return jsonResult(200, await this.history.replay(resource, Number(after)));
+    const { prev, rev, events } = await this.history.replay(resource, Number(after));
+    return jsonResult(200, { prev, rev, events } satisfies BusMessage);
   }
 
   private async grant(request: ApiRequest): Promise<SubscriberGrant> {
@@ -45,7 +53,7 @@ export class SubscriberRoutes {
     const { publicKey, subjects, expirationSeconds } = validate(await readCredentialsRequest(request));
     const allowed = (subjects ?? [allSubjects]).flatMap((pattern) => this.subjects.requireAllowed(user, pattern));
     // Real time, as for the connections: a test that moves the cluster's clock must not disconnect its subscribers.
-    const expiresAt = (Math.ceil(systemClock.now() / 1000) + (expirationSeconds ?? defaultLifetimeSeconds)) * 1000;
+    const expiresAt = (Math.ceil(systemClock.now() / 1000) + (expirationSeconds ?? defaultExpirationSeconds)) * 1000;
     const token = await this.tokens.issue({ user: user.name, groups: user.groups, publicKey, subjects, expiresAt });
     return { token, expiresAt, subjects: [...new Set(allowed)].sort() };
   }

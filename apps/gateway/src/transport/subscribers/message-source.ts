@@ -7,7 +7,7 @@ import { type ServedResource } from '../../core/resources/served-resource';
 
 export interface EncodedMessage {
   readonly rev: number;
-  /** The cache has further events after `rev`. */
+  /** The cache may have further events after `rev`. */
   readonly hasMore: boolean;
   readonly payload: Buffer;
 }
@@ -28,15 +28,18 @@ export class MessageSource {
     private readonly logger: Logger,
   ) {}
 
-  /** Begins a subscription, or tells a subscriber that it has missed events: an empty interval at the present revision. */
-  present(): EncodedMessage {
-    const { revision } = this.feed;
-    return encode({ prev: revision, rev: revision, events: [] });
+  get revision(): number {
+    return this.feed.revision;
   }
 
-  /** The message that follows the revision `after`, or else `present`. Never rejects. */
+  /** An empty interval, which says that changes are sent from this revision on. A subscriber that has less sees a gap. */
+  beginAt(revision: number): EncodedMessage {
+    return encode({ prev: revision, rev: revision, events: [], more: this.revision > revision });
+  }
+
+  /** The message that follows the revision `after`. If that cannot be read, the subscription begins anew. Never rejects. */
   next(resource: ServedResource, after: number): Promise<EncodedMessage> {
-    const { revision } = this.feed;
+    const { revision } = this;
     const shared = this.latest.get(resource);
     if (shared?.after === after && shared.revision === revision) return shared.encoded;
     const encoded = this.read(resource, after);
@@ -47,11 +50,11 @@ export class MessageSource {
   private async read(resource: ServedResource, after: number): Promise<EncodedMessage> {
     try {
       const message = await this.history.readCached(resource, after);
-      return message === undefined ? this.present() : encode(message);
+      return message === undefined ? this.beginAt(this.revision) : encode(message);
     } catch (error) {
       // The subscriber sees a gap, and gets this error when it requests the replay.
       this.logger.warn({ err: error, resource: resource.definition.plural }, 'cannot send events to a subscriber');
-      return this.present();
+      return this.beginAt(this.revision);
     }
   }
 }

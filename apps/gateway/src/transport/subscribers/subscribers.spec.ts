@@ -212,6 +212,14 @@ describe('a subscription', () => {
     );
   }, 30_000);
 
+  it('has every change after the flush that follows it, also if its first message comes later', async () => {
+    const { socket, received } = await connectRaw('admin');
+    socket.write(`SUB nestor.event.> 1\r\nSUB nestor.event.> 2\r\nSUB ${subject} 3\r\nPING\r\n`);
+    await once(socket, 'data');
+    await create(configMaps, configMap('early'));
+    await until(() => /configmaps 3 \d+\r\n.*"early"/.test(received()));
+  });
+
   it('works over a WebSocket', async () => {
     const credentials = await requestCredentials('reader');
     const socket = new WebSocket(harness.gateway.url.replace('https', 'wss'), { ca: harness.ca.certificatePem });

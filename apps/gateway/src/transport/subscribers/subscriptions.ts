@@ -21,8 +21,9 @@ interface Subscription {
 interface Stream {
   readonly subscription: Subscription;
   readonly subject: string;
-  /** The revision up to which it has been sent. Undefined before its first message. */
-  revision: number | undefined;
+  /** The revision up to which it has been sent, or at which it has begun. */
+  revision: number;
+  isAnnounced: boolean;
   readonly unsubscribe: () => void;
 }
 
@@ -102,7 +103,13 @@ export class Subscriptions {
       throw new NatsProtocolError('maximum subscriptions exceeded');
     const markDue = (): void => this.markDue(stream);
     const unsubscribe = this.options.subjects.find(subject)!.cache.subscribe({ onEvents: markDue, onReset: markDue });
-    const stream: Stream = { subscription, subject, revision: undefined, unsubscribe };
+    const stream: Stream = {
+      subscription,
+      subject,
+      revision: this.options.source.revision,
+      isAnnounced: false,
+      unsubscribe,
+    };
     subscription.streams.set(subject, stream);
     markDue();
   }
@@ -136,12 +143,13 @@ export class Subscriptions {
 
   private async send(stream: Stream): Promise<void> {
     const { subjects, source, write } = this.options;
-    const { subscription, subject, revision } = stream;
+    const { subscription, subject, revision, isAnnounced } = stream;
     const resource = subjects.find(subject);
     if (resource === undefined) return;
-    const { rev, hasMore, payload } = revision === undefined ? source.present() : await source.next(resource, revision);
+    const { rev, hasMore, payload } = isAnnounced ? await source.next(resource, revision) : source.beginAt(revision);
     if (subscription.streams.get(subject) !== stream) return;
     stream.revision = rev;
+    stream.isAnnounced = true;
     if (hasMore) this.due.add(stream);
     subscription.sent++;
     if (subscription.sent >= subscription.lastMessage) this.remove(subscription.id);

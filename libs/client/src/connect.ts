@@ -1,15 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
-import {
-  type Connection,
-  HttpConnection,
-  type HttpConnectionOptions,
-  KubeconfigConnection,
-  KubeconfigError,
-  loadKubeconfig,
-} from '#client';
 import { type Clock, errorMessage, systemClock } from '#machinery';
+import { type Connection } from './connection';
+import { HttpConnection, type HttpConnectionOptions } from './http-client';
+import { KubeconfigConnection } from './kubeconfig-connection';
+import { loadKubeconfig } from './load-kubeconfig';
+import { KubeconfigError } from './parse-kubeconfig';
+import { type ServerAccess } from './server-access';
 
 export interface ConnectOptions {
   /** A path, or the text of a kubeconfig. Default: `KUBECONFIG`; without it a pod's ServiceAccount, or `~/.kube/config`. */
@@ -32,14 +30,22 @@ const listDeadlineMs = 65_000;
 
 /** Finds the cluster as controller-runtime does. Sends no request. @throws KubeconfigError */
 export async function connect(options: ConnectOptions = {}): Promise<ClusterConnection> {
+  return (await findCluster(options)).connection;
+}
+
+/** Like `connect`, for callers that also open connections of their own. */
+export async function findCluster(
+  options: ConnectOptions,
+): Promise<{ access: ServerAccess; connection: ClusterConnection }> {
   const { kubeconfig, context, env = process.env, userAgent = 'nestor-operator', clock = systemClock } = options;
   if (kubeconfig === undefined && context === undefined && usesServiceAccount(env)) {
     const { namespace, ...access } = inClusterAccess(env, serviceAccountDirectory);
-    return Object.assign(new HttpConnection({ ...access, userAgent, listDeadlineMs }), { namespace });
+    const connection = new HttpConnection({ ...access, userAgent, listDeadlineMs });
+    return { access, connection: Object.assign(connection, { namespace }) };
   }
   const source = kubeconfig !== undefined && /[\n{]/.test(kubeconfig) ? { content: kubeconfig } : { kubeconfig };
   const access = await loadKubeconfig({ ...source, context, env });
-  return new KubeconfigConnection(access, { userAgent, clock, listDeadlineMs });
+  return { access, connection: new KubeconfigConnection(access, { userAgent, clock, listDeadlineMs }) };
 }
 
 export function usesServiceAccount(env: NodeJS.ProcessEnv): boolean {

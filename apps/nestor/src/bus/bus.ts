@@ -1,0 +1,81 @@
+import { once } from 'node:events';
+import { eventSubject } from '#bus';
+import {
+  describeChange,
+  findSubjects,
+  findUnwantedSubjects,
+  saveCredentials,
+  type SubjectChange,
+  watchBus,
+} from '#client/subscriber';
+import { type AdministratorOptions, readCredentials, withCluster } from '#cluster';
+import { countOf, keyOf } from '#machinery';
+import { type OutputOptions, printJson, shellWord, withInterruption } from '#terminal';
+
+type Options = AdministratorOptions & OutputOptions;
+
+const widths = [8, 6, 8, 13, 30];
+
+export async function watch(
+  names: readonly string[],
+  options: Options & { readonly namespace?: string; readonly existing: boolean },
+): Promise<void> {
+  const { namespace, output } = options;
+  const access = await readCredentials(options);
+  // The reader has gone, as `head` does.
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(error.code === 'EPIPE' ? 0 : 1));
+  const onChanges = async (changes: readonly SubjectChange[]): Promise<void> => {
+    for (const change of changes)
+      if (namespace === undefined || change.object.metadata.namespace === namespace) printChange(change, output);
+    if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain');
+  };
+  await withCluster(access, async (client) => {
+    const subjects = await findSubjects(client, names, namespace !== undefined);
+    const except = subjects === undefined ? await findUnwantedSubjects(client, namespace !== undefined) : [];
+    await withInterruption((signal) =>
+      watchBus({
+        access,
+        client,
+        subjects,
+        except,
+        includesExisting: options.existing,
+        onReady: (watched) => console.error(`Watching ${describeSubjects(watched)}. Ctrl-C ends this.`),
+        onChanges,
+        onProblem: (message) => console.error(`Note: ${message}`),
+        signal,
+      }),
+    );
+  });
+}
+
+export async function writeCredentials(
+  names: readonly string[],
+  options: Options & { readonly directory: string; readonly duration?: number },
+): Promise<void> {
+  const { directory, duration: expirationSeconds, output } = options;
+  const access = await readCredentials(options);
+  const saved = await withCluster(access, async (client) =>
+    saveCredentials(access, client, directory, { subjects: await findSubjects(client, names), expirationSeconds }),
+  );
+  if (output === 'json') return printJson(saved);
+  const { subjects, expiresAt, webSocketUrl, credsFile, caFile } = saved;
+  const example = subjects.find((subject) => subject === eventSubject('', 'pods')) ?? subjects[0] ?? '';
+  const flags = ['--server', webSocketUrl, '--creds', credsFile, ...(caFile === undefined ? [] : ['--tlsca', caFile])];
+  console.log(
+    `${credsFile} is good for ${describeSubjects(subjects)}, until ${expiresAt}. To subscribe with the NATS CLI:`,
+  );
+  console.log(`  ${['nats', 'subscribe', ...flags, example].map(shellWord).join(' ')}`);
+}
+
+function describeSubjects(subjects: readonly string[]): string {
+  return subjects.length <= 3 ? subjects.join(', ') : countOf(subjects.length, 'subject');
+}
+
+function printChange(change: SubjectChange, output: Options['output']): void {
+  const { subject, type, revision, object, isListed } = change;
+  if (output === 'json') return console.log(JSON.stringify({ subject, type, revision, isListed, object }));
+  const time = new Date().toTimeString().slice(0, 8);
+  const cells = [time, String(revision), type, object.kind ?? '', keyOf(object), describeChange(change)];
+  const padded = cells.map((cell, column) => cell.padEnd(widths[column] ?? 0));
+  console.log(padded.join('  ').trimEnd());
+}
