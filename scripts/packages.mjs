@@ -28,6 +28,14 @@ const packages = {
       peerDependenciesMeta: { zod: { optional: true } },
     },
   },
+  microservices: {
+    entry: 'libs/microservices/index.ts',
+    manuals: ['docs/develop/microservices.md', 'docs/reference/bus.md'],
+    manifest: {
+      description: 'NestJS microservices that react to the changes in a Nestor cluster.',
+      peerDependencies: { '@nestjs/common': '^11.0.0', '@nestjs/microservices': '^11.0.0', rxjs: '^7.2.0' },
+    },
+  },
   testing: {
     entry: 'apps/test-kit/index.ts',
     manuals: ['docs/develop/testing.md', 'docs/reference/test-kit.md'],

@@ -104,7 +104,7 @@ try {
   rmSync(output, { recursive: true, force: true });
   mkdirSync(output);
   await pack('nestor', '.', 'dist');
-  for (const name of ['operator', 'testing']) await pack(`nestor-${name}`, `dist/packages/${name}`);
+  for (const name of ['microservices', 'operator', 'testing']) await pack(`nestor-${name}`, `dist/packages/${name}`);
   for (const arch of chosen) await packForServers(arch);
   writeChecksums();
 } catch (error) {

@@ -26,7 +26,7 @@ function compiledCode(file) {
 /** The flag `--conditions=nestor-source` would also reach the threads and processes that tests start from `dist`. */
 function sourceFor(request) {
   if (request.startsWith('#')) return join(root, imports['#*']['nestor-source'].replace('*', request.slice(1)));
-  const [, entry] = /^@?nestor\/(testing|operator)$/.exec(request) ?? [];
+  const [, entry] = /^@?nestor\/(testing|operator|microservices)$/.exec(request) ?? [];
   if (entry !== undefined) return join(root, entries[`./${entry}`]['nestor-source']);
   // TypeScript demands this extension in `import()`.
   return request.startsWith('.') ? request.replace(/\.js$/, '') : request;

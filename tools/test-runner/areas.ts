@@ -146,7 +146,14 @@ export const AREAS: Readonly<Record<string, Area>> = {
     suites: ['e2e/diagnosis/', 'server/operations/', 'server/advice/'],
   },
   'test kit and operators': {
-    sources: ['apps/test-kit/', 'libs/operator/', 'libs/operator-project/', 'examples/operator/'],
+    sources: [
+      'apps/test-kit/',
+      'libs/operator/',
+      'libs/operator-project/',
+      'libs/microservices/',
+      'examples/operator/',
+      'examples/microservice/',
+    ],
     suites: [
       'standalone/test-kit/',
       'e2e/any-language/',

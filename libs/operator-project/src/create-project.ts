@@ -6,36 +6,48 @@ import { packageRoot, version } from '#cluster';
 import { errorMessage, isDns1035Label, UserError } from '#machinery';
 import { packFolders } from './pack';
 
-const template = join(packageRoot, 'examples/operator');
-const templateName = 'site-operator';
-const templateFiles = ['package.json', 'tsconfig.json', 'Dockerfile', 'README.md', 'site.yaml'];
+interface Template {
+  /** The example's name, which the project's name replaces. */
+  readonly name: string;
+  /** Besides those that all templates have. */
+  readonly files: readonly string[];
+  /** The project gets these packages of this installation as archives, so it needs no published version. */
+  readonly packages: readonly string[];
+}
+
+/** By their folders in `examples`. */
+const templates = {
+  operator: { name: 'site-operator', files: ['site.yaml'], packages: ['operator', 'testing'] },
+  microservice: { name: 'pod-log', files: ['compose.yaml', 'deploy.yaml'], packages: ['microservices', 'testing'] },
+} satisfies Record<string, Template>;
+const commonFiles = ['package.json', 'tsconfig.json', 'Dockerfile', 'README.md'];
 const templateFolders = ['src', 'test'];
 const ignoreFiles = { '.gitignore': 'node_modules/\ndist/\n', '.dockerignore': 'node_modules\n' };
 /** As `@Operator` allows. */
 const maxNameLength = 55;
-
-/** The project gets these packages of this installation as archives, so it needs no published version. */
-const vendored = ['operator', 'testing'];
 
 interface Manifest {
   readonly dependencies: Record<string, string>;
   readonly devDependencies: Record<string, string>;
 }
 
-/** Copies examples/operator to a new directory, which gives the operator its name. Throws a UserError if it cannot. */
-export async function createProject(path: string): Promise<void> {
+/** Copies an example to a new directory, which gives the project its name. Throws a UserError if it cannot. */
+export async function createProject(kind: keyof typeof templates, path: string): Promise<void> {
+  const template: Template = templates[kind];
+  const source = join(packageRoot, 'examples', kind);
   const directory = resolve(path);
   const name = basename(directory);
   if (name.length > maxNameLength || isDns1035Label(name).length > 0) {
     const rule = `a letter, then lower-case letters, digits and dashes, ${maxNameLength} at most`;
-    throw new UserError(`"${name}" cannot name an operator: use ${rule}`);
+    throw new UserError(`"${name}" cannot name ${kind === 'operator' ? 'an' : 'a'} ${kind}: use ${rule}`);
   }
   if (existsSync(directory)) throw new UserError(`${path} exists already: choose another name, or remove it`);
-  requirePackages();
+  if (!existsSync(source)) throw new UserError('this installation has no project template: install Nestor with npm');
+  requirePackages(template.packages);
   const created = await mkdir(directory, { recursive: true });
   try {
-    await copyTemplate(directory, name);
-    await addPackages(directory);
+    await copyTemplate(template, source, directory);
+    await addPackages(directory, template.packages);
   } catch (error) {
     if (created !== undefined) await rm(directory, { recursive: true, force: true });
     throw new UserError(`cannot create ${path}: ${errorMessage(error)}`, { cause: error });
@@ -43,33 +55,32 @@ export async function createProject(path: string): Promise<void> {
 }
 
 /** `npm run up` does not build the packages, so a checkout may lack them. */
-function requirePackages(): void {
-  if (!existsSync(template)) throw new UserError('this installation has no project template: install Nestor with npm');
-  if (vendored.every((name) => existsSync(join(packageRoot, 'dist/packages', name, 'package.json')))) return;
+function requirePackages(packages: readonly string[]): void {
+  if (packages.every((name) => existsSync(join(packageRoot, 'dist/packages', name, 'package.json')))) return;
   const script = join(packageRoot, 'scripts/prepare.mjs');
   const { status } = spawnSync(process.execPath, [script, '--with-packages'], { stdio: ['ignore', 2, 2] });
   if (status !== 0) throw new UserError(`cannot build Nestor's packages: run \`npm run build\` in ${packageRoot}`);
 }
 
-async function copyTemplate(directory: string, name: string): Promise<void> {
-  const files = [...templateFiles];
+async function copyTemplate(template: Template, source: string, directory: string): Promise<void> {
+  const files = [...commonFiles, ...template.files];
   for (const folder of templateFolders) {
-    files.push(...(await readdir(join(template, folder))).map((file) => join(folder, file)));
+    files.push(...(await readdir(join(source, folder))).map((file) => join(folder, file)));
   }
   for (const file of files) {
-    const text = await readFile(join(template, file), 'utf8');
+    const text = await readFile(join(source, file), 'utf8');
     await mkdir(dirname(join(directory, file)), { recursive: true });
-    await writeFile(join(directory, file), text.replaceAll(templateName, name));
+    await writeFile(join(directory, file), text.replaceAll(template.name, basename(directory)));
   }
   // npm leaves such files out of a package, so the template cannot have them.
   for (const [file, text] of Object.entries(ignoreFiles)) await writeFile(join(directory, file), text);
 }
 
-async function addPackages(project: string): Promise<void> {
+async function addPackages(project: string, packages: readonly string[]): Promise<void> {
   const manifestFile = join(project, 'package.json');
   const manifest = JSON.parse(await readFile(manifestFile, 'utf8')) as Manifest;
   await mkdir(join(project, 'vendor'));
-  for (const folder of vendored) {
+  for (const folder of packages) {
     const name = `@nestor/${folder}`;
     const archive = `vendor/nestor-${folder}-${version}.tgz`;
     // The package `nestor` has the bundle only once, outside the test kit's folder.

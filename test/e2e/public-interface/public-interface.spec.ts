@@ -36,8 +36,9 @@ it(
     const sections = readFileSync(join(root, 'docs/reference/upgrades.md'), 'utf8').split(/^## /m);
     const notes = sections.find((section) => section.startsWith(`From ${RELEASED} `));
     const released = readFileSync(join(__dirname, 'released.txt'), 'utf8');
-    const changes = compare(released, await extractCurrentInterface(), notes);
-    expect(changes.sort()).toEqual(Object.keys(HARMLESS).sort());
+    const current = await extractCurrentInterface();
+    expect(compare(released, current, notes).sort()).toEqual(Object.keys(HARMLESS).sort());
+    expect(compare(readFileSync(join(__dirname, 'bus.txt'), 'utf8'), current)).toEqual([]);
   },
   EXTRACTION_MS,
 );

@@ -224,6 +224,16 @@ function testTypes(variants: readonly (readonly [string, string, string])[]): vo
 testTypes(resolutions.slice(0, 2));
 onlyInLongRun(() => testTypes(resolutions.slice(2)));
 
+test('a new microservice has types and passes its test, with the package nestor too', async () => {
+  await inProject(installedProgram('nestor'), ['microservice', 'new', 'pod-log']);
+  expect(await readdir(join(project, 'pod-log/vendor'))).toContain(`nestor-microservices-${version}.tgz`);
+  // Without an install of its own, it finds the packages of this project, whose `nestor` has the same code.
+  const useNestor =
+    'cd pod-log && sed -i.old "s,@nestor/microservices,nestor/microservices," src/*.ts test/*.ts && npm test';
+  const PATH = [join(project, 'node_modules/.bin'), user?.environment['PATH'] ?? process.env['PATH']].join(delimiter);
+  expect(await inProject('sh', ['-c', useNestor], { PATH })).toMatch(/pass 1\n. fail 0/);
+});
+
 describe('operators', () => {
   test('a new project passes its tests', () => {
     expect(created).toMatch(/pass 6\n. fail 0/);

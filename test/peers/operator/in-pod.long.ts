@@ -1,38 +1,17 @@
 /** @needs root */
-import { execFile } from 'node:child_process';
-import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { transformFile } from '@swc/core';
 import { type Deployment } from '#api';
 import { type KubernetesObject, parseYamlDocuments } from '#machinery';
 import { importImage } from '../real-software/local-image';
+import { buildExample } from './build-example';
 import { eventually } from '../../tools/eventually';
 import { NestorCluster } from '../../tools/nestor';
 
 const root = join(__dirname, '../../..');
 const example = join(root, 'examples/operator');
 const image = 'local.test/site-operator:1';
-/** The peers of the package, and what they depend on. */
-const installed = [
-  ...['@nestjs/common', '@nestjs/core', 'reflect-metadata', 'rxjs', 'zod'],
-  ...['tslib', 'uid', '@lukeed/csprng', 'iterare', 'fast-safe-stringify', 'path-to-regexp', 'load-esm'],
-];
-
-/** The compiled example in `node_modules/example`, beside the packages that it needs. npm cannot be used without a network. */
-async function buildExample(directory: string): Promise<void> {
-  const modules = join(directory, 'node_modules');
-  // Node's own `cp` is slow for thousands of files.
-  const folders = installed.map((name) => join('node_modules', name));
-  await promisify(execFile)('cp', ['-r', '--parents', ...folders, directory], { cwd: root });
-  await cp(join(root, 'dist/packages/operator'), join(modules, '@nestor/operator'), { recursive: true });
-  await cp(join(example, 'src'), join(modules, 'example'), { recursive: true });
-  for (const name of ['main', 'operator', 'site', 'site-reconciler', 'site-webhooks']) {
-    const { code } = await transformFile(join(example, `src/${name}.ts`), { configFile: join(root, '.swcrc') });
-    await writeFile(join(modules, `example/${name}.js`), code);
-  }
-}
 
 /** An imported image has no command. On a busy machine the liveness probe would end a slow start. */
 function withCommand(object: KubernetesObject): KubernetesObject {
@@ -49,7 +28,7 @@ describe('the example operator in pods, with its generated manifests', () => {
 
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), 'nestor-operator-'));
-    await Promise.all([cluster.up(), buildExample(directory)]);
+    await Promise.all([cluster.up(), buildExample('operator', 'operator', ['zod'], directory)]);
     await importImage(cluster, { name: image, program: process.execPath, modulesOf: directory });
     const module = join(directory, 'node_modules/example/operator.js');
     const { stdout } = await cluster.nestor('operator', 'manifests', module, '--image', image, '--replicas', '2');

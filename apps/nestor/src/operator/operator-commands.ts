@@ -11,7 +11,7 @@ export function addOperatorCommands(operator: Command): void {
       'after',
       '\nExample:\n  nestor operator new shop-operator && cd shop-operator && npm install && npm test',
     )
-    .action(lazyCommand(async () => (await import('./operator.js')).newProject));
+    .action(async (name: string) => (await import('./operator.js')).newProject('operator', name));
   operator
     .command('manifests')
     .description("print an operator's CRDs, minimal RBAC rules, Deployment and webhook configurations")
@@ -34,4 +34,12 @@ export function addOperatorCommands(operator: Command): void {
       '\nExample:\n  kubectl get crd certificates.cert-manager.io -o yaml | nestor operator types - > src/certificate.ts',
     )
     .action(lazyCommand(async () => (await import('./operator.js')).printTypes));
+}
+
+export function addMicroserviceCommands(microservice: Command): void {
+  microservice
+    .command('new')
+    .description('create a NestJS project that reacts to each change of a pod, with a test')
+    .argument('<name>', 'name of the service and its new directory')
+    .action(async (name: string) => (await import('./operator.js')).newProject('microservice', name));
 }

@@ -1,9 +1,9 @@
 import { createProject, generateTypes, loadManifests, readCrds } from '#operator-project';
 import { formatYaml } from '#yaml-printer';
 
-/** `nestor operator new` */
-export async function newProject(path: string): Promise<void> {
-  await createProject(path);
+/** `nestor operator new` and `nestor microservice new` */
+export async function newProject(kind: 'operator' | 'microservice', path: string): Promise<void> {
+  await createProject(kind, path);
   console.log(`Created ${path}. Next:\n\n  cd ${path}\n  npm install\n  npm test`);
 }
 

@@ -1,4 +1,6 @@
 import { type APIGroupList, type APIResourceList, type Resource } from '#api';
+import { busCredentialsPath, type SubscriberGrant } from '#bus';
+import { createBusKey } from '#pki';
 import { eventually } from '../../../tools/eventually';
 import { type InterfaceRecord } from '../record';
 import { type Checkout } from './checkout';
@@ -20,6 +22,14 @@ export async function recordDiscovery(request: RequestApi, record: InterfaceReco
   }
   const { paths } = await read<{ paths: string[] }>('/');
   for (const path of paths) record.add(`route gateway ${path}`);
+}
+
+/** Records the subjects of the public bus. Versions before 0.4.0 have none. */
+export async function recordSubjects(checkout: Checkout, request: RequestApi, record: InterfaceRecord): Promise<void> {
+  if (!checkout.sources.has('libs/bus/src/subscribers.ts')) return;
+  const { publicKey } = await createBusKey();
+  const { subjects } = JSON.parse(await request(busCredentialsPath, { publicKey })) as SubscriberGrant;
+  for (const subject of subjects) record.add(`subject ${subject}`);
 }
 
 /** Records the custom resources that only servers, the ingress or a federation install. */

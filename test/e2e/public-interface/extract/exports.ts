@@ -4,16 +4,25 @@ import { type InterfaceRecord } from '../record';
 import { type Checkout } from './checkout';
 import { TypePrinter } from './type-printer';
 
-const PACKAGES = { testing: 'apps/test-kit/index.ts', operator: 'libs/operator/index.ts' };
+const PACKAGES = {
+  testing: 'apps/test-kit/index.ts',
+  operator: 'libs/operator/index.ts',
+  microservices: 'libs/microservices/index.ts',
+  // What other NATS clients rely on: routes, their requests and responses, and the ALPN name.
+  bus: 'libs/bus/src/subscribers.ts',
+};
 const { Alias, Class, Interface, Optional, TypeAlias, Value } = ts.SymbolFlags;
 
-/** Records the exports of the test kit and the operator API, and all of Nestor's types that they refer to. */
+/** Records the exports of the packages and the protocol of the public bus, and all of Nestor's types that they refer to. */
 export function recordExports({ root }: Checkout, record: InterfaceRecord): void {
   const program = createProgram(root);
   const checker = program.getTypeChecker();
   const recorder = new TypeRecorder(checker, record);
   for (const [name, path] of Object.entries(PACKAGES)) {
-    const module = checker.getSymbolAtLocation(program.getSourceFile(join(root, path))!)!;
+    const file = program.getSourceFile(join(root, path));
+    // Older checkouts lack some.
+    if (file === undefined) continue;
+    const module = checker.getSymbolAtLocation(file)!;
     for (const exported of checker.getExportsOfModule(module)) recorder.recordExport(name, exported);
   }
   recorder.recordMentionedTypes();
@@ -47,7 +56,11 @@ class TypeRecorder {
     const isValue = symbol.flags & Value && !exported.declarations?.some(ts.isTypeOnlyExportDeclaration);
     const item = `${isValue ? 'value' : 'type'} ${exported.name}`;
     this.record.add(item, `from ${packageName}`);
-    if (isValue && !isDeclaredIn(symbol, 'node_modules')) this.recordShape(item, this.checker.getTypeOfSymbol(symbol));
+    if (isValue && !isDeclaredIn(symbol, 'node_modules')) {
+      const type = this.checker.getTypeOfSymbol(symbol);
+      if (type.isStringLiteral() || type.isNumberLiteral()) this.record.add(item, String(type.value));
+      else this.recordShape(item, type);
+    }
     this.printer.mentioned.add(symbol);
   }
 

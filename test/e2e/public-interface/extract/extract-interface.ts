@@ -2,7 +2,7 @@ import { InterfaceRecord } from '../record';
 import { Checkout } from './checkout';
 import { withCluster } from './cluster';
 import { recordCommands } from './commands';
-import { recordCustomResources, recordDiscovery } from './discovery';
+import { recordCustomResources, recordDiscovery, recordSubjects } from './discovery';
 import { recordExports } from './exports';
 import { MetricCollector } from './metrics';
 import { recordRoutes } from './routes';
@@ -17,6 +17,7 @@ export async function extractInterface(root: string): Promise<InterfaceRecord> {
   recordSettings(checkout, record);
   await withCluster(checkout, async (request, node) => {
     await recordDiscovery(request, record);
+    await recordSubjects(checkout, request, record);
     await metrics.scrape(request, node);
   });
   metrics.collectDeclarations();

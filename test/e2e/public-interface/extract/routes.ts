@@ -8,6 +8,7 @@ import { constructWith, createStub, type Declarer } from './stub';
 /** Servers without a table of routes, with their files and the pattern of a route in the source. */
 const ROUTES_IN_CODE: readonly (readonly [server: string, files: string, route: RegExp])[] = [
   ['gateway', 'apps/gateway/', /'(\/nestor\/v\d[^']*)'/g],
+  ['gateway', 'libs/bus/', /'(\/nestor\/v\d[^']*)'/g],
   ['servers-api', 'libs/servers-api/', /'((?:backups|volumes)\/[\w-]+)':/g],
   ['ingress', 'apps/ingress/src/proxy/', /'(\/[\w-]*healthz)'/g],
   ['store', 'apps/store/src/json-gateway/', /'(\/[^']+)':/g],
