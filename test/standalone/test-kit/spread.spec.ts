@@ -1,8 +1,8 @@
 import { type Deployment, type Node, resources } from '#api';
 import { cordon } from '#client';
+import { ReplicaMover } from '#diagnosis/spread';
 import { type DeepReadonly } from '#machinery';
 import { isPodActive } from '#pods';
-import { ReplicaMover } from '../../../apps/nestor/src/diagnosis/replica-mover';
 import { Cluster } from '../../../apps/test-kit';
 
 const PATIENCE_MS = 60_000;
@@ -43,18 +43,16 @@ describe('moving three replicas without a budget off one node', () => {
       minReadySeconds: 0,
       otherMachines: 2,
     };
-    await new ReplicaMover(cluster.client, workload, timeoutMs, signal).spread();
+    await new ReplicaMover(cluster.client, workload, timeoutMs, signal, () => undefined).spread();
   }
 
   beforeEach(async () => {
-    jest.spyOn(console, 'log').mockReturnValue();
     cluster = await Cluster.start({ nodes: 3 });
     await cordonOthers(true);
     await cluster.apply(web);
     await cluster.waitFor<Deployment>('deployment/web', ({ status }) => status?.readyReplicas === 3);
   });
   afterEach(async () => {
-    jest.restoreAllMocks();
     await cluster.stop();
   });
 

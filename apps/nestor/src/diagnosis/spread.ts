@@ -2,10 +2,10 @@ import { resources } from '#api';
 import { type AdministratorOptions, readCredentials, withCluster } from '#cluster';
 import { findCrowdedWorkloads, formatRef } from '#diagnosis';
 import { gatherPlacement } from '#diagnosis/gather';
+import { ReplicaMover } from '#diagnosis/spread';
 import { TargetResolver } from '#diagnosis/why';
 import { ApiError, ignoring, terminalText, UserError } from '#machinery';
 import { withInterruption } from '#terminal';
-import { ReplicaMover } from './replica-mover';
 
 interface SpreadOptions extends AdministratorOptions {
   readonly namespace?: string;
@@ -38,10 +38,12 @@ export async function spread(name: string | undefined, options: SpreadOptions): 
     const failures: string[] = [];
     await withInterruption(async (signal) => {
       for (const workload of chosen)
-        await new ReplicaMover(client, workload, timeout * 1000, signal).spread().catch((error: unknown) => {
-          if (signal.aborted || !(error instanceof UserError || error instanceof ApiError)) throw error;
-          failures.push(terminalText(`${formatRef(workload.ref)} in ${workload.ref.namespace}: ${error.message}`));
-        });
+        await new ReplicaMover(client, workload, timeout * 1000, signal, console.log)
+          .spread()
+          .catch((error: unknown) => {
+            if (signal.aborted || !(error instanceof UserError || error instanceof ApiError)) throw error;
+            failures.push(terminalText(`${formatRef(workload.ref)} in ${workload.ref.namespace}: ${error.message}`));
+          });
     });
     if (failures.length > 0) throw new UserError(`could not spread:\n  ${failures.join('\n  ')}`);
   });

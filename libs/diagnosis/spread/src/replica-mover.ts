@@ -25,6 +25,8 @@ export class ReplicaMover {
     private readonly workload: CrowdedWorkload,
     private readonly timeoutMs: number,
     private readonly signal: AbortSignal,
+    /** Gets a line of text for each step. */
+    private readonly report: (line: string) => void,
   ) {}
 
   /** Resolves when the node has only its share of the replicas, and all replicas are available. */
@@ -46,7 +48,7 @@ export class ReplicaMover {
         );
       needsTaint = true;
     }
-    console.log(
+    this.report(
       `${formatRef(ref)} in ${ref.namespace} is spread: ${node} has ${left.length} of ${pods.length} replicas.`,
     );
   }
@@ -59,7 +61,7 @@ export class ReplicaMover {
     this.signal.throwIfAborted();
     try {
       if (needsTaint) await this.setTaint(true);
-      console.log(`Evicting ${keyOf(pod)} from ${name}${needsTaint ? ', which takes no new pods meanwhile' : ''}`);
+      this.report(`Evicting ${keyOf(pod)} from ${name}${needsTaint ? ', which takes no new pods meanwhile' : ''}`);
       const refusal = await evict(client, pod);
       if (refusal !== undefined && refusal.code !== 404) throw refusal;
       await this.waitForReplicas('scheduled', (replica) => Boolean(replica.spec?.nodeName));
@@ -94,7 +96,7 @@ export class ReplicaMover {
     };
     if (await isAllowed()) return;
     const what = `a PodDisruptionBudget to allow the eviction of ${keyOf(pod)}; see kubectl get pdb -n ${this.workload.ref.namespace}`;
-    console.log(`Waiting for ${what}`);
+    this.report(`Waiting for ${what}`);
     await this.waitFor(what, isAllowed);
   }
 
