@@ -142,7 +142,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
     ],
   },
   diagnosis: {
-    sources: ['libs/diagnosis/', 'libs/inspection/', 'libs/support-bundle/'],
+    sources: ['libs/diagnosis/', 'libs/inspection/', 'libs/support-bundle/', 'libs/timeline/'],
     suites: ['e2e/diagnosis/', 'server/operations/', 'server/advice/'],
   },
   'test kit and operators': {

@@ -41,6 +41,24 @@ describe('nestor why', () => {
     });
   });
 
+  it('prints the steps of a rollout with nestor timeline, as text and as JSON', async () => {
+    const env = { KUBECONFIG: await cluster.writeKubeconfig() };
+    const [text, json, refusal] = await Promise.all(
+      ['deploy web', 'deployment/web -n default -o json', 'service/typo'].map((args) =>
+        nestor(`timeline ${args}`, '', env),
+      ),
+    );
+    expect(text).toMatchObject({ code: 0, stderr: '' });
+    expect(text!.stdout).toMatch(
+      /^Revision 1 was rolled out in [^]*Deployment controller[^]*ReplicaSet controller[^]*scheduler[^]*node agent/,
+    );
+    expect(JSON.parse(json!.stdout)).toMatchObject({ kind: 'Deployment', name: 'web', state: 'complete' });
+    expect(refusal).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('nestor: a Service has no rollouts') as string,
+    });
+  });
+
   it('takes the cluster of this machine if kubectl has no current context', async () => {
     const home = mkdtempSync(join(tmpdir(), 'nestor-why-'));
     try {

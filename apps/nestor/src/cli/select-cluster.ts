@@ -31,8 +31,10 @@ const changesDirectory = /^(up|down|snapshot \w+|node (join|reset)|store (trio|s
 /** Commands that create or delete a cluster. A second `nestor down --purge` must not delete the next one. */
 const needsName = /^(up|config|down|snapshot restore|node \w+|store trio)$/;
 /** These take a context of the kubeconfig in the data directory. */
-const combinesContext = /^(why|compose [\w-]+)$/;
-const worksFromLaptop = /^(bus|image|status|spread|server backup|volume|team|user)\b/;
+const combinesContext = /^(why|timeline|compose [\w-]+)$/;
+/** Commands that only read, and work on any Kubernetes: kubectl's current context selects their cluster. */
+const followsKubectl = /^(why|timeline)$/;
+const worksFromLaptop = /^(image|status|spread|server backup|volume|team|user)\b/;
 
 /**
  * Sets the option `dataDir` of a command, and `isRemote` for the context of a cluster on another machine. Every command gets its cluster
@@ -69,7 +71,7 @@ async function selectByFlags(command: Command, path: string): Promise<boolean> {
   if (context === undefined || kubeconfig !== undefined) return isDirectoryGiven;
   if (isDirectoryGiven && !combinesContext.test(path))
     command.error('error: --context, --name and --data-dir each select a cluster; give only one of them');
-  if (isDirectoryGiven || path === 'why') return isDirectoryGiven;
+  if (isDirectoryGiven || followsKubectl.test(path)) return isDirectoryGiven;
 
   const directory = await findDirectoryOfContext(context);
   if (directory !== undefined) command.setOptionValue('dataDir', directory.root);
@@ -92,10 +94,10 @@ async function selectWithoutFlags(command: Command, path: string): Promise<void>
     const found = server ?? (hasAddress ? undefined : await findNamedCluster(dataDirectory(dataDir), path));
     if (found !== undefined) command.setOptionValue('dataDir', found);
     else if (isServerAllowed && path === 'pki rotate-ca') command.setOptionValue('dataDir', defaultServerRoot);
-    if (isServerAllowed && !hasAddress && path !== 'why' && found === server) await noteNeedOfRoot(server);
+    if (isServerAllowed && !hasAddress && !followsKubectl.test(path) && found === server) await noteNeedOfRoot(server);
   }
-  // `up` prints which cluster it has started, and `why` follows kubectl.
-  if (!hasAddress && path !== 'up' && path !== 'why') await noteOtherContext(command);
+  // `up` prints which cluster it has started, and `why` and `timeline` follow kubectl.
+  if (!hasAddress && path !== 'up' && !followsKubectl.test(path)) await noteOtherContext(command);
 }
 
 /** Without a default cluster: the named cluster that kubectl uses, or else the only one. Otherwise says which there are. */
@@ -112,7 +114,7 @@ async function findNamedCluster(home: DataDirectory, path: string): Promise<stri
     if (candidates.length === 1) return candidates[0]?.root;
   }
   const names = named.map(({ root }) => basename(root)).join(', ');
-  if (path !== 'why') console.error(`Note: there is no default cluster. --name selects one of: ${names}`);
+  if (!followsKubectl.test(path)) console.error(`Note: there is no default cluster. --name selects one of: ${names}`);
   return undefined;
 }
 

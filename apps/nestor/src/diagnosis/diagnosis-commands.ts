@@ -40,6 +40,16 @@ export function addDiagnosisCommands(root: Command): void {
     .exitOverride(exitOnUsageError)
     .action(lazyCommand(async () => (await import('./why.js')).why));
   root
+    .command('timeline')
+    .description("show which service did what in a workload's latest rollout, and where the time went")
+    .argument('<workload...>', 'deployment/web, statefulset/db or daemonset/agent')
+    .option('-n, --namespace <name>', "default: the context's namespace")
+    .option('--kubeconfig <file>', 'default: KUBECONFIG, ~/.kube/config, or that in the data directory')
+    .option('--context <name>', 'context of the kubeconfig')
+    .addOption(dataDir())
+    .addOption(outputOption())
+    .action(lazyCommand(async () => (await import('./timeline.js')).timeline));
+  root
     .command('check')
     .description('apply manifests to a simulated cluster, and say what would go wrong, with file and line')
     .requiredOption(

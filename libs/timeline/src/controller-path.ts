@@ -1,0 +1,123 @@
+import { type ReplicaSet } from '#api';
+import { type DeepReadonly, findCondition } from '#machinery';
+import { type Moment } from '#timeline/texts';
+import { type Beginning, REACTION_MS } from './beginning';
+import { type Members, minReadyMs } from './members';
+import { isCertainlyBefore, lastOf, type Mark, shift } from './moments';
+import { findWarning, type PodPath, shorten, type Wait } from './pod-path';
+import { type Action, isObserved, type Rollout } from './rollout';
+
+const MAX_IDLE_STEPS = 5;
+
+/** The steps of the controllers from their first action to the creation of `pod`. */
+export function traceControllers(pod: PodPath, rollout: Rollout, beginning: Beginning, members: Members): Mark[] {
+  const { workload, former, isRecreate } = rollout;
+  // A StatefulSet's or DaemonSet's controller may begin by creating this pod.
+  if (pod.created === beginning.acted) return [];
+  const earlier = members.pods.slice(0, members.pods.indexOf(pod));
+  const permission = findPermission(pod, earlier, rollout, beginning);
+  const idle = findIdleTimes([...earlier, pod], rollout, members);
+  const failure = findWarning(
+    rollout.creatorEvents.filter(({ at }) => at.earliest <= pod.created.latest && at.latest >= beginning.notBefore),
+  );
+  const creation: Mark = { phase: 'create', at: pod.created, subject: pod.name, problem: failure };
+  const awaitsOldPods = workload.kind === 'Deployment' ? isRecreate : former.length > 0 && !hasSurge(rollout);
+  const oldPods: Mark = { phase: 'old-pods', at: pod.created };
+
+  if (permission !== undefined) {
+    const waited: Mark = { phase: isRecreate ? 'old-pods' : 'strategy', at: permission.at };
+    const isAtOnce = permission.at === beginning.acted || idle.at(-1)?.at === permission.at;
+    const before = idle.filter(({ at }) => at.earliest <= permission.at.latest);
+    return [...before, ...(isAtOnce ? [] : [waited]), permission.verb === 'delete' && !failure ? oldPods : creation];
+  }
+  // Without the event, the wait and the creation cannot be told apart.
+  const hasWaited = earlier.some(({ ready }) => ready !== undefined && ready.earliest <= pod.created.latest);
+  if (hasWaited && !isRecreate && !isAllAtOnce(rollout)) return [...idle, { phase: 'strategy', at: pod.created }];
+  if (members.laterCount > 0 && pod.created.earliest - (beginning.acted?.latest ?? 0) > REACTION_MS)
+    return [{ phase: 'unrecorded', at: pod.created }];
+  return [awaitsOldPods && former.length > 0 && !failure ? oldPods : creation];
+}
+
+/** What an unfinished rollout waits for while none of its pods is starting. */
+export function findWait(rollout: Rollout, { acted, notBefore }: Beginning, { pods }: Members): Wait {
+  const { workload, current, newPods, oldPods, isRecreate, isPaused, now } = rollout;
+  if (isPaused) return { phase: 'paused' };
+  const isStopping = oldPods.some(({ metadata }) => metadata?.deletionTimestamp !== undefined);
+  if (current === undefined)
+    return { phase: isRecreate && isObserved(workload) && (acted || isStopping) ? 'old-pods' : 'controller' };
+  const warning = findWarning(rollout.creatorEvents.filter(({ at }) => at.latest >= notBefore));
+  if (workload.kind === 'Deployment') {
+    const { spec, status } = current.object as DeepReadonly<ReplicaSet>;
+    const problem = shorten(findCondition(status, 'ReplicaFailure')?.message) ?? warning;
+    if ((spec?.replicas ?? 0) > newPods.length) return { phase: 'create', problem };
+  } else if (workload.spec?.updateStrategy?.type === 'OnDelete' && oldPods.length > 0) {
+    return { phase: 'strategy', subject: 'OnDelete' };
+  }
+  if (isStopping && (isRecreate || workload.kind !== 'Deployment')) return { phase: 'old-pods' };
+  const ready = lastOf(pods.map((pod) => pod.ready));
+  if (minReadyMs(rollout) > 0 && ready && ready.latest + minReadyMs(rollout) >= now.earliest)
+    return { phase: 'strategy', subject: 'minReadySeconds' };
+  return warning === undefined ? { phase: 'idle' } : { phase: 'create', problem: warning };
+}
+
+function hasSurge({ workload }: Rollout): boolean {
+  const maxSurge = workload.kind === 'DaemonSet' ? workload.spec?.updateStrategy?.rollingUpdate?.maxSurge : 0;
+  return Number.parseInt(String(maxSurge ?? 0), 10) > 0;
+}
+
+/** Whether the controller may create all pods without waiting for any. */
+function isAllAtOnce({ workload, former }: Rollout): boolean {
+  const isOrdered = workload.kind === 'StatefulSet' && workload.spec?.podManagementPolicy !== 'Parallel';
+  return former.length === 0 && !isOrdered;
+}
+
+/** The action that made room for the pod: scaling its ReplicaSet up, or deleting the pod that it replaces. */
+function findPermission(
+  pod: PodPath,
+  earlier: readonly PodPath[],
+  rollout: Rollout,
+  { notBefore }: Beginning,
+): Action | undefined {
+  const { workload, current, actions } = rollout;
+  const before = actions.filter(({ at }) => at.latest >= notBefore && at.earliest <= pod.created.latest);
+  const olderCount = earlier.filter(({ created }) => isCertainlyBefore(created, pod.created)).length;
+  // Recorders drop events beyond a rate, so the last recorded action may be for an earlier pod.
+  if (workload.kind === 'Deployment') {
+    const scaleUp = before.findLast(({ verb, target }) => verb === 'up' && target === current?.name);
+    return (scaleUp?.size ?? 0) > olderCount ? scaleUp : undefined;
+  }
+  const deletions = before.filter(({ verb }) => verb === 'delete');
+  if (workload.kind === 'StatefulSet') return deletions.findLast(({ target }) => target === pod.name);
+  return deletions.length > olderCount && !hasSurge(rollout) ? deletions.at(-1) : undefined;
+}
+
+/** The longest times in which all new pods were available, and yet the controller did nothing. Each comes with the wait before it. */
+function findIdleTimes(pods: readonly PodPath[], rollout: Rollout, members: Members): Mark[] {
+  const { workload, current, actions, isRecreate } = rollout;
+  const largestSize = Math.max(0, ...actions.map(({ target, size = 0 }) => (target === current?.name ? size : 0)));
+  // A pod that has been deleted since may have been starting in such a time.
+  if (isRecreate || members.laterCount > 0 || largestSize > rollout.newPods.length) return [];
+  const gaps: { from: Moment; to: Moment }[] = [];
+  let ready: Moment | undefined;
+  for (const pod of pods) {
+    if (ready !== undefined) {
+      const from = shift(ready, minReadyMs(rollout));
+      const action = actions.find(
+        ({ verb, at }) => verb !== 'create' && at.latest >= from.earliest && at.earliest <= pod.created.latest,
+      );
+      // Without its event, a deletion has no time, and the gap may be that of an old pod which stops slowly.
+      const to = action?.at ?? (workload.kind === 'Deployment' ? pod.created : undefined);
+      if (to !== undefined && to.earliest - from.latest > REACTION_MS) gaps.push({ from, to });
+    }
+    if (pod.ready === undefined) break;
+    ready = lastOf([ready, pod.ready]);
+  }
+  const length = ({ from, to }: (typeof gaps)[number]): number => to.earliest - from.latest;
+  const longest = new Set(gaps.toSorted((a, b) => length(b) - length(a)).slice(0, MAX_IDLE_STEPS));
+  return gaps
+    .filter((gap) => longest.has(gap))
+    .flatMap(({ from, to }): Mark[] => [
+      { phase: 'strategy', at: from },
+      { phase: 'idle', at: to },
+    ]);
+}

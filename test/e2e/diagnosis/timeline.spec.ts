@@ -1,0 +1,302 @@
+import { Cluster } from 'nestor/testing';
+import { type Resource, resources } from '#api';
+import { forbidden, formatTime, type KubernetesObject } from '#machinery';
+import { alignColumns } from '#terminal';
+import { deriveTimeline, formatTimeline, readRecords, type Records } from '#timeline';
+import { type Phase, type Span, type Timeline, type WorkloadKind } from '#timeline/texts';
+
+// Simulated containers take 10 s of the cluster's virtual time to start, so the tests know where the time went.
+const annotations = { 'nestor.dev/fake-start-delay': '10s' };
+const resourceOf: Record<WorkloadKind, Resource<KubernetesObject>> = {
+  Deployment: resources.deployments,
+  StatefulSet: resources.statefulSets,
+  DaemonSet: resources.daemonSets,
+};
+const oneByOne = { strategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } };
+
+let cluster: Cluster;
+let workloadCount = 0;
+
+/** A workload in a namespace of its own. Each change lets some seconds pass. */
+class Workload {
+  readonly key = { namespace: `team-${++workloadCount}`, name: 'web' };
+
+  constructor(private readonly kind: WorkloadKind) {}
+
+  async create(
+    spec: object,
+    seconds: number,
+    podSpec: object = {},
+    podAnnotations: object = annotations,
+  ): Promise<this> {
+    const labels = { app: 'web' };
+    const template = {
+      metadata: { labels, annotations: podAnnotations },
+      spec: { containers: [{ name: 'main', image: `${this.key.namespace}:1` }], ...podSpec },
+    };
+    await cluster.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: this.key.namespace } });
+    await cluster.advance('1s');
+    const whole = { selector: { matchLabels: labels }, template, ...spec };
+    await cluster.apply({ apiVersion: 'apps/v1', kind: this.kind, metadata: this.key, spec: whole });
+    await cluster.advance(`${seconds}s`);
+    return this;
+  }
+
+  async change(spec: object, seconds: number, fieldManager = 'someone'): Promise<void> {
+    await cluster.client.patch(resourceOf[this.kind], this.key, 'strategic', { spec }, { fieldManager });
+    await cluster.advance(`${seconds}s`);
+  }
+
+  deploy(tag: number, seconds: number, podSpec: object = {}): Promise<void> {
+    const containers = [{ name: 'main', image: `${this.key.namespace}:${tag}` }];
+    return this.change({ template: { spec: { containers, ...podSpec } } }, seconds, 'deployer');
+  }
+
+  records(): Promise<Records> {
+    return readRecords(cluster.client, { kind: this.kind, ...this.key }, 0);
+  }
+
+  async timeline(): Promise<Timeline> {
+    return deriveTimeline(await this.records());
+  }
+
+  async lastPod(): Promise<{ namespace: string; name: string }> {
+    return { ...this.key, name: (await this.timeline()).pods.at(-1)!.name };
+  }
+}
+
+const phasesOf = ({ steps }: Timeline) => steps.map(({ phase }) => phase);
+const noteIds = ({ notes }: Timeline) => notes.map(({ id }) => id);
+const totalOf = ({ totals }: Timeline, wanted: Phase) => totals.find(({ phase }) => phase === wanted)?.duration;
+const withoutEvents = (records: Records) => deriveTimeline({ ...records, events: [] });
+
+/** Real time passes too, and timestamps have whole seconds. */
+function expectAbout(span: Span | undefined, seconds: number): void {
+  expect(span?.maxMs).toBeGreaterThanOrEqual(seconds * 1000 - 500);
+  expect(span?.maxMs).toBeLessThan((seconds + 8) * 1000);
+  expect(span?.minMs).toBeGreaterThan((seconds - 3) * 1000);
+}
+
+beforeAll(async () => {
+  cluster = await Cluster.start({ nodes: 2 });
+});
+afterAll(() => cluster.stop());
+
+describe('the timeline of a Deployment', () => {
+  it('names each service of a rolling update, with milliseconds where events have them', async () => {
+    const web = await new Workload('Deployment').create({ replicas: 3, ...oneByOne }, 15);
+    await web.deploy(2, 40);
+    const timeline = await web.timeline();
+    expect(timeline).toMatchObject({
+      state: 'complete',
+      revision: 2,
+      podCount: 3,
+      notes: [],
+      request: { manager: 'deployer' },
+    });
+    expect(timeline.steps.map(({ phase, service }) => `${service}: ${phase}`)).toEqual([
+      'deployment-controller: controller',
+      'deployment-controller: strategy',
+      'replicaset-controller: create',
+      'scheduler: schedule',
+      'node-agent: prepare',
+      ...(phasesOf(timeline).includes('pull') ? ['node-agent: pull'] : []),
+      'node-agent: start',
+      'node-agent: report',
+    ]);
+    expect(timeline).toMatchObject({ longestPhase: 'strategy', longestPhaseOfEarlierPods: 'start' });
+    expectAbout(timeline.duration, 30);
+    expectAbout(totalOf(timeline, 'strategy'), 20);
+    const { minMs, maxMs } = totalOf(timeline, 'schedule')!;
+    expect(minMs).toBe(maxMs);
+
+    const expired = withoutEvents(await web.records());
+    expect(phasesOf(expired)).toEqual(['controller', 'strategy', 'schedule', 'pull-and-start', 'report']);
+    expect(noteIds(expired)).toEqual(['events-missing']);
+    expectAbout(expired.duration, 30);
+    expect(expired.steps.every(({ duration }) => duration.maxMs > duration.minMs)).toBe(true);
+  });
+
+  it('begins a rollback at its request, and not at the creation of its ReplicaSet', async () => {
+    const web = await new Workload('Deployment').create({ replicas: 2, ...oneByOne }, 15);
+    for (const tag of [2, 1, 2, 1]) await web.deploy(tag, 30);
+    const records = await web.records();
+    for (const timeline of [deriveTimeline(records), withoutEvents(records)]) {
+      expect(timeline).toMatchObject({ state: 'complete', revision: 5, podCount: 2 });
+      expect(noteIds(timeline)).toContain('rollback');
+      expectAbout(timeline.duration, 20);
+    }
+  });
+
+  it('shows what a stuck rollout waits for, and leaves kept and later pods out of its rollback', async () => {
+    const web = await new Workload('Deployment').create({ replicas: 2, progressDeadlineSeconds: 20, ...oneByOne }, 15);
+    await web.deploy(2, 5, { nodeSelector: { disk: 'none' } });
+    expect((await web.timeline()).state).toBe('progressing');
+    await cluster.advance('20s');
+    const stuck = await web.timeline();
+    expect(stuck).toMatchObject({ state: 'stuck', longestPhase: 'schedule', pods: [{ isDone: false }] });
+    expect(stuck.steps.at(-1)).toMatchObject({
+      isRunning: true,
+      problem: expect.stringContaining('0/2 nodes') as string,
+    });
+    expectAbout(stuck.duration, 25);
+
+    await web.deploy(1, 10, { nodeSelector: null });
+    await web.change({ replicas: 3 }, 15);
+    const rollback = await web.timeline();
+    expect(rollback).toMatchObject({
+      state: 'complete',
+      podCount: 0,
+      notes: [{ id: 'rollback' }, { id: 'later-pods', count: 1 }],
+    });
+    expectAbout(rollback.duration, 0);
+  });
+
+  it('ends at the first readiness, whatever happens to the pods later', async () => {
+    const web = await new Workload('Deployment').create({ replicas: 2 }, 60);
+    await cluster.crashPod({ kind: 'Pod', ...(await web.lastPod()) });
+    await web.change({ replicas: 3 }, 40);
+    const timeline = await web.timeline();
+    expect(timeline).toMatchObject({ state: 'complete', podCount: 2 });
+    expect(noteIds(timeline)).toEqual(['later-pods', 'readiness-changed']);
+    expectAbout(timeline.duration, 10);
+
+    await web.change({ replicas: 0 }, 5);
+    const empty = await web.timeline();
+    expect(phasesOf(empty)).toEqual(['controller', 'unrecorded']);
+    expectAbout(empty.duration, 10);
+  });
+
+  it('attributes to the controller the time in which it did not act', async () => {
+    const web = await new Workload('Deployment').create({ replicas: 3, ...oneByOne }, 15);
+    await web.change({ paused: true }, 2);
+    await web.deploy(2, 60);
+    expect(await web.timeline()).toMatchObject({ state: 'paused', revision: undefined, steps: [{ phase: 'paused' }] });
+    await web.change({ paused: false }, 5);
+    await web.change({ paused: true }, 45);
+    await web.change({ paused: false }, 30);
+    const timeline = await web.timeline();
+    expect(timeline).toMatchObject({ state: 'complete', longestPhase: 'controller' });
+    expectAbout(totalOf(timeline, 'controller'), 60);
+    expectAbout(totalOf(timeline, 'idle'), 40);
+  });
+
+  it('does not take a later write of the same manager for the request', async () => {
+    const web = await new Workload('Deployment').create({}, 60);
+    await web.deploy(2, 20);
+    await web.change({ replicas: 2 }, 1, 'deployer');
+    const records = await web.records();
+    for (const timeline of [deriveTimeline(records), withoutEvents(records)]) {
+      expect(timeline.request).toBeUndefined();
+      expectAbout(timeline.duration, 10);
+    }
+  });
+
+  it('separates old pods and init containers with the strategy Recreate', async () => {
+    const initContainers = [{ name: 'migrate', image: 'migrate', command: ['sleep', '20'] }];
+    const slowStop = { 'nestor.dev/fake-termination-delay': '10s' };
+    const web = await new Workload('Deployment').create(
+      { strategy: { type: 'Recreate' } },
+      25,
+      { initContainers },
+      slowStop,
+    );
+    await web.deploy(2, 5);
+    expect((await web.timeline()).steps.at(-1)).toMatchObject({ phase: 'old-pods', isRunning: true });
+    await cluster.advance('10s');
+    expect((await web.timeline()).steps.at(-1)).toMatchObject({ phase: 'init', subject: 'migrate', isRunning: true });
+    await cluster.advance('20s');
+    const records = await web.records();
+    expectAbout(totalOf(deriveTimeline(records), 'old-pods'), 10);
+    for (const timeline of [deriveTimeline(records), withoutEvents(records)]) {
+      expectAbout(totalOf(timeline, 'init'), 20);
+      expectAbout(timeline.duration, 30);
+    }
+  });
+
+  it('quotes why pods cannot be created', async () => {
+    const web = await new Workload('Deployment').create({}, 10, { serviceAccountName: 'nobody' });
+    const timeline = await web.timeline();
+    expect(timeline.steps.at(-1)).toMatchObject({ phase: 'create', service: 'replicaset-controller', isRunning: true });
+    expect(formatTimeline(timeline, alignColumns)).toMatch(/Reported for pod creation: .*"nobody" not found/);
+  });
+
+  it.each([90_000, -90_000])('corrects a node whose clock is ahead by %d ms', async (aheadMs) => {
+    const web = await new Workload('Deployment').create({}, 15);
+    const records = await web.records();
+    const move = (time: string | null | undefined) => formatTime(Date.parse(time!) + aheadMs);
+    const pods = records.pods.map(({ status, ...pod }) => {
+      const moved = JSON.stringify(status).replace(/\d{4}-[\d:T-]+Z/g, move);
+      const conditions = status!.conditions!.map((condition) =>
+        condition.type === 'PodScheduled'
+          ? condition
+          : { ...condition, lastTransitionTime: move(condition.lastTransitionTime) },
+      );
+      return { ...pod, status: { ...(JSON.parse(moved) as object), conditions } };
+    });
+    const events = records.events.map((event) =>
+      event.source?.host ? { ...event, firstTimestamp: move(event.firstTimestamp) } : event,
+    );
+    for (const timeline of [deriveTimeline({ ...records, pods, events }), withoutEvents({ ...records, pods })]) {
+      const note = timeline.notes.find(({ id }) => id === 'clock-differs') as { aheadMs: number };
+      expect(Math.abs(note.aheadMs - aheadMs)).toBeLessThan(2000);
+      expectAbout(timeline.duration, 10);
+    }
+  });
+
+  it('lists ten of many pods, also for a user who may not read events', async () => {
+    const web = await new Workload('Deployment').create({ replicas: 40 }, 15);
+    const raw: typeof cluster.client.raw = (call) =>
+      call.path.includes('/events')
+        ? Promise.reject(forbidden({ group: '', resource: 'events' }, '', 'no role'))
+        : cluster.client.raw(call);
+    const restricted = deriveTimeline(await readRecords({ raw }, { kind: 'Deployment', ...web.key }, 0));
+    expect(noteIds(restricted)).toEqual(['events-unread']);
+    for (const timeline of [restricted, await web.timeline()]) {
+      expect(timeline).toMatchObject({ state: 'complete', podCount: 40, pods: { length: 10 } });
+      expect(phasesOf(timeline)).not.toContain('strategy');
+    }
+    await web.change({ replicas: 0 }, 1);
+  });
+});
+
+describe.each(['StatefulSet', 'DaemonSet'] as const)('the timeline of a %s', (kind) => {
+  const spec = kind === 'StatefulSet' ? { replicas: 2 } : {};
+
+  it('follows an update and a rollback pod by pod', async () => {
+    const slowStop = { ...annotations, 'nestor.dev/fake-termination-delay': '5s' };
+    const web = await new Workload(kind).create(spec, 25, {}, slowStop);
+    expectAbout((await web.timeline()).duration, kind === 'StatefulSet' ? 20 : 10);
+    for (const tag of [2, 1]) {
+      await web.deploy(tag, 17);
+      expect(await web.timeline()).toMatchObject({ state: 'progressing', podCount: 1 });
+      expect((await web.timeline()).steps.at(-1)).toMatchObject({ phase: 'old-pods', isRunning: true });
+      await cluster.advance('20s');
+      const records = await web.records();
+      const timeline = deriveTimeline(records);
+      expect(timeline).toMatchObject({ state: 'complete', podCount: 2, request: { manager: 'deployer' } });
+      expect(noteIds(timeline)).toEqual(tag === 1 ? ['rollback'] : []);
+      expectAbout(totalOf(timeline, 'strategy'), 15);
+      expectAbout(totalOf(timeline, 'old-pods'), 5);
+      for (const { duration } of [timeline, withoutEvents(records)]) expectAbout(duration, 30);
+    }
+  });
+
+  it('leaves out a pod that replaces a deleted one later', async () => {
+    const web = await new Workload(kind).create(spec, 60);
+    await cluster.client.delete(resources.pods, await web.lastPod());
+    await cluster.advance('5s');
+    const timeline = await web.timeline();
+    expect(timeline).toMatchObject({ state: 'complete', podCount: 1, notes: [{ id: 'later-pods', count: 1 }] });
+    expectAbout(timeline.duration, 10);
+  });
+});
+
+it('waits for a controller that does not run', async () => {
+  await cluster.stop();
+  cluster = await Cluster.start({ without: ['deployment-controller'] });
+  const timeline = await (await new Workload('Deployment').create({}, 30)).timeline();
+  expect(timeline.steps).toMatchObject([{ phase: 'controller', service: 'deployment-controller', isRunning: true }]);
+  expectAbout(timeline.duration, 30);
+  expect(formatTimeline(timeline, alignColumns)).toContain('only if it is stopped');
+});
