@@ -3,7 +3,7 @@ import { type KubernetesObject, type ResourceType } from '../kubernetes';
 import { Conditions } from './conditions';
 import { Containers } from './containers';
 import { Data } from './data';
-import { KindDetails } from './details/kind-details';
+import { AutoscalerDetails, KindDetails } from './details/kind-details';
 import { Events } from './events';
 import { Properties } from './properties';
 import { Relations } from './relations';
@@ -20,6 +20,7 @@ export function SummaryTab({ type, object }: SummaryTabProps) {
       <ObjectCauses object={object} />
       <Relations type={type} object={object} />
       <Properties type={type} object={object} />
+      <AutoscalerDetails type={type} object={object} />
       <Containers object={object} />
       <Data object={object} />
       <KindDetails type={type} object={object} />

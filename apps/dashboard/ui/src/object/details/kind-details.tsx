@@ -2,10 +2,12 @@ import { findType, nameOfType } from '../../cluster';
 import { useMessages } from '../../i18n';
 import { type KubernetesObject, type ResourceType } from '../../kubernetes';
 import { useCluster, useFeed } from '../../kubernetes-react';
+import { useAutoscalers } from '../../tools/common/autoscalers';
 import { BlockView } from './block-view';
 import { blocksOf, lookupsOf } from './kinds';
 import { type Lookup } from './model';
 import { words } from './words';
+import { workloadAutoscaler } from './workloads';
 
 /** What is special about the kind of an object. */
 export function KindDetails({ type, object }: { type: ResourceType; object: KubernetesObject }) {
@@ -21,6 +23,16 @@ export function KindDetails({ type, object }: { type: ResourceType; object: Kube
       ))}
     </>
   );
+}
+
+/** The autoscalers of a workload. Most workloads have none, and then there is no card. */
+export function AutoscalerDetails({ type, object }: { type: ResourceType; object: KubernetesObject }) {
+  const t = useMessages(words);
+  const { autoscalersOf, error } = useAutoscalers(type, [object]);
+  const autoscalers = autoscalersOf(object);
+  if (error && autoscalers.length === 0)
+    return <BlockView block={{ title: t.autoscaler, empty: error.code === 403 ? t.forbidden : error.message }} />;
+  return autoscalers.map((found) => <BlockView key={found.metadata.uid} block={workloadAutoscaler(found, t)} />);
 }
 
 function LookupView({ lookup, object }: { lookup: Lookup<KubernetesObject>; object: KubernetesObject }) {

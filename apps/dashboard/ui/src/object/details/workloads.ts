@@ -94,29 +94,52 @@ const scalable: Partial<Record<string, string>> = {
   Deployment: 'deployments.apps',
   StatefulSet: 'statefulsets.apps',
   ReplicaSet: 'replicasets.apps',
+  ReplicationController: 'replicationcontrollers',
 };
 
-export const autoscaler: Describe<api.V2HorizontalPodAutoscaler> = ({ metadata, spec, status }, t) => {
-  const { kind = '', name } = spec?.scaleTargetRef ?? {};
+export const autoscaler: Describe<api.V2HorizontalPodAutoscaler> = (object, t) => {
+  const { kind = '', name } = object.spec?.scaleTargetRef ?? {};
   const resource = scalable[kind];
-  const currentOf = (metric: Metric) => status?.currentMetrics?.find((each) => metricName(each) === metricName(metric));
-  return [
-    {
-      title: t.scaling,
-      facts: [
-        [t.appliesTo, resource ? link(resource, metadata?.namespace, name) : `${kind}/${name}`],
-        [t.desired, status?.desiredReplicas],
-        [t.lastScaled, timeText(status?.lastScaleTime)],
-      ],
-      columns: [t.metric, t.current, t.target],
-      rows: spec?.metrics?.map((metric) => [
-        metricName(metric),
-        metricValue(currentOf(metric)) ?? t.unknown,
-        metricValue(metric),
-      ]),
-    },
-  ];
+  const target = resource ? link(resource, object.metadata?.namespace, name) : `${kind}/${name}`;
+  return [{ title: t.scaling, ...scaling(object, [[t.appliesTo, target]], t) }];
 };
+
+/** An autoscaler's card on the page of the workload that it scales. */
+export function workloadAutoscaler(object: api.V2HorizontalPodAutoscaler, t: Words): Block {
+  const { metadata, spec, status } = object;
+  const obstacle = status?.conditions?.find(
+    (condition) => ['AbleToScale', 'ScalingActive'].includes(condition.type) && condition.status === 'False',
+  );
+  const facts = [
+    [t.name, link('horizontalpodautoscalers.autoscaling', metadata?.namespace, metadata?.name)],
+    [t.replicaLimits, `${spec?.minReplicas ?? 1}–${spec?.maxReplicas}`],
+    [t.inactive, obstacle?.message],
+  ] as const;
+  return { title: t.autoscaler, ...scaling(object, facts, t) };
+}
+
+function scaling(
+  { spec, status }: api.V2HorizontalPodAutoscaler,
+  facts: NonNullable<Block['facts']>,
+  t: Words,
+): Omit<Block, 'title'> {
+  // Until the autoscaler has computed a number, its status has 0.
+  const isDecided = Boolean(status?.desiredReplicas) || spec?.minReplicas === 0;
+  const currentOf = (metric: Metric) => status?.currentMetrics?.find((each) => metricName(each) === metricName(metric));
+  return {
+    facts: [
+      ...facts,
+      [t.desired, isDecided ? status?.desiredReplicas : t.unknown],
+      [t.lastScaled, timeText(status?.lastScaleTime)],
+    ],
+    columns: [t.metric, t.current, t.target],
+    rows: spec?.metrics?.map((metric) => [
+      metricName(metric),
+      metricValue(currentOf(metric)) ?? t.unknown,
+      metricValue(metric),
+    ]),
+  };
+}
 
 export const disruptionBudget: Describe<api.PodDisruptionBudget> = ({ spec, status }, t) => [
   {

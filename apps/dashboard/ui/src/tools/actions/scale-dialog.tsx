@@ -1,11 +1,12 @@
 import { useState } from 'react';
-import { Notice, Spinner, TextField } from '../../components';
+import { Spinner, TextField } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
-import { type KubernetesObject, pathOf } from '../../kubernetes';
+import { type KubernetesObject } from '../../kubernetes';
 import { useCluster } from '../../kubernetes-react';
 import { RequestError } from '../common/request-error';
 import { useLoaded } from '../common/use-loaded';
 import { ActionDialog } from './action-dialog';
+import { AutoscalerWarning } from './autoscaler-warning';
 import { type ActionDialogContext } from './context';
 
 const messages = defineMessages({
@@ -15,7 +16,6 @@ const messages = defineMessages({
     running: (count: number) => `${count} at the moment`,
     scale: 'Scale',
     loading: 'Loading',
-    autoscaled: (name: string) => `The HorizontalPodAutoscaler ${name} will change this number again.`,
     done: (name: string, replicas: number) => `${name} now has ${replicas} replicas to run.`,
   },
   zh: {
@@ -24,7 +24,6 @@ const messages = defineMessages({
     running: (count) => `当前 ${count} 个`,
     scale: '扩缩',
     loading: '正在加载',
-    autoscaled: (name) => `HorizontalPodAutoscaler ${name} 会再次更改此数值。`,
     done: (name, replicas) => `${name} 的期望副本数现为 ${replicas}。`,
   },
 });
@@ -32,10 +31,6 @@ const messages = defineMessages({
 interface Scale extends KubernetesObject {
   spec?: { replicas?: number };
   status?: { replicas?: number };
-}
-
-interface Autoscaler extends KubernetesObject {
-  spec?: { scaleTargetRef?: { kind?: string; name?: string } };
 }
 
 export function ScaleDialog({ type, object, requests, onDone, onClose }: ActionDialogContext) {
@@ -46,20 +41,6 @@ export function ScaleDialog({ type, object, requests, onDone, onClose }: ActionD
   const scale = useLoaded(
     (signal) => client.get<Scale>(type, { namespace, name, subresource: 'scale' }, { signal }),
     [client, type, namespace, name],
-  );
-  const autoscaler = useLoaded(
-    async (signal) => {
-      const autoscalers = {
-        group: 'autoscaling',
-        version: 'v2',
-        plural: 'horizontalpodautoscalers',
-        isNamespaced: true,
-      };
-      const path = pathOf(autoscalers, { namespace });
-      const { items } = await client.request<{ items: Autoscaler[] }>('GET', path, { signal });
-      return items.find(({ spec }) => spec?.scaleTargetRef?.kind === type.kind && spec.scaleTargetRef.name === name);
-    },
-    [client, type.kind, namespace, name],
   );
   const value = replicas ?? String(scale.value?.spec?.replicas ?? '');
   const isValid = /^\d{1,9}$/.test(value);
@@ -89,7 +70,7 @@ export function ScaleDialog({ type, object, requests, onDone, onClose }: ActionD
           onChange={setReplicas}
         />
       )}
-      {autoscaler.value && <Notice kind="warning">{t.autoscaled(autoscaler.value.metadata.name ?? '')}</Notice>}
+      <AutoscalerWarning type={type} objects={[object]} replicas={value} />
     </ActionDialog>
   );
 }

@@ -5,6 +5,7 @@ import { defineMessages, useMessages } from '../../i18n';
 import { ApiError, type ResourceType, type TableColumn, type TableRow } from '../../kubernetes';
 import { useCluster } from '../../kubernetes-react';
 import { type BulkActionId } from '../actions/actions';
+import { AutoscalerWarning } from '../actions/autoscaler-warning';
 import { useDeletionWarning } from '../actions/deletion-warning';
 import { ActionRequests } from '../actions/requests';
 import { type ActionObject } from '../common/workload';
@@ -178,7 +179,12 @@ export function BulkDialog({ type, action, rows, columns, onClose }: BulkDialogP
         {phase === 'asking' ? (
           <>
             <p>{t[`${action}Lead`]}</p>
-            {action === 'scale' && <NumberField label={t.replicas} value={replicas} onChange={setReplicas} />}
+            {action === 'scale' && (
+              <>
+                <NumberField label={t.replicas} value={replicas} onChange={setReplicas} />
+                <AutoscalerWarning type={type} objects={rows.map(({ object }) => object)} replicas={replicas} />
+              </>
+            )}
             {action === 'delete' && warning && (
               <>
                 <Notice kind="warning">{warning}</Notice>
