@@ -9,6 +9,7 @@ import { PortForwardsModule } from './port-forwards/port-forwards.module';
 import { ProxyModule } from './proxy/proxy.module';
 import { ServerModule } from './server/server.module';
 import { SessionsModule } from './sessions/sessions.module';
+import { TimelineModule } from './timeline/timeline.module';
 
 @Module({
   imports: [
@@ -21,6 +22,7 @@ import { SessionsModule } from './sessions/sessions.module';
     HistoryModule,
     NamespacesModule,
     PortForwardsModule,
+    TimelineModule,
     ServerModule,
   ],
 })

@@ -350,6 +350,48 @@ describe('actions of the dashboard', () => {
     await lab.cluster.kubectl('rollout', 'status', 'deployment/web', '--timeout=60s');
   });
 
+  it('shows the timeline of a rollback to a user with a role in one namespace, and no timeline of another', async () => {
+    const viewer = await lab.openAs(
+      await lab.serviceAccount('follower', 'view'),
+      '/resources/deployments.apps/default/web',
+    );
+    await viewer.getByRole('tab', { name: 'Timeline' }).click();
+    await viewer.getByText(/^Revision \d+ was rolled out in/).waitFor();
+    await viewer.getByText(/returns to an earlier pod template/).waitFor();
+    await lab.navigate(viewer, '/resources/daemonsets.apps/default/agent/timeline');
+    const steps = viewer.getByRole('region', { name: 'Steps' });
+    for (const name of ['DaemonSet controller', 'scheduler', 'node agent'])
+      await steps.getByRole('cell', { name }).first().waitFor();
+    expect(await violations(viewer)).toEqual([]);
+    const statusOf = (path: string) => viewer.evaluate(`fetch('/api/timeline/${path}').then(({ status }) => status)`);
+    expect(await statusOf('kube-system/Deployment/web')).toBe(403);
+    expect(await statusOf('default/Secret/web')).toBe(400);
+    await viewer.context().close();
+  });
+
+  it("shows a workload's autoscaler, and warns before scaling by hand", async () => {
+    await lab.cluster.kubectl('autoscale', 'deployment/cache', '--name=elastic', '--min=1', '--max=4');
+    await visit('/resources/deployments.apps/default/cache');
+    const card = page.getByRole('region', { name: 'Autoscaler' });
+    await card.getByRole('link', { name: 'elastic' }).waitFor();
+    await card.getByText('1–4').waitFor();
+    const warning = page.getByRole('dialog').getByText(/elastic will override this number, with one from 1 to 4/);
+    await open('Scale');
+    await warning.waitFor();
+    await page.getByRole('dialog').getByLabel('Replicas').fill('0');
+    await page.getByText(/elastic stops until you scale up again/).waitFor();
+    await page.keyboard.press('Escape');
+    await visit('/resources/deployments.apps?namespace=default&filter=cache');
+    await page.getByRole('checkbox', { name: /cache/ }).check();
+    await open('Scale');
+    await warning.waitFor();
+    await page.keyboard.press('Escape');
+    await lab.cluster.kubectl('delete', 'hpa/elastic');
+    await visit('/resources/deployments.apps/default/cache');
+    await page.getByRole('region', { name: 'Events' }).waitFor();
+    await card.waitFor({ state: 'detached' });
+  });
+
   it('shows what prevents a drain, and evicts the pods as budgets allow', async () => {
     const node = await valueOf('nodes', '.items[0].metadata.name');
     await lab.cluster.kubectl('scale', 'deployment/web', '--replicas=2');

@@ -31,6 +31,7 @@ const messages = defineMessages({
     terminal: 'Terminal',
     ports: 'Port forwarding',
     usage: 'Usage',
+    timeline: 'Timeline',
     history: 'History',
   },
   zh: {
@@ -53,6 +54,7 @@ const messages = defineMessages({
     terminal: '终端',
     ports: '端口转发',
     usage: '用量',
+    timeline: '时间线',
     history: '历史',
   },
 });

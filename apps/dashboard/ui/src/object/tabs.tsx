@@ -1,12 +1,13 @@
 import { type ReactNode } from 'react';
 import { nameOfType } from '../cluster';
+import { onDemand } from '../components';
 import { type KubernetesObject, type ResourceType } from '../kubernetes';
 import { HistoryList } from '../history';
 import { PortForwardTab } from '../port-forwards/port-forwards';
 import { LogViewer, Terminal, UsageCharts, YamlEditor } from '../tools';
 
 interface ObjectTab {
-  id: 'logs' | 'terminal' | 'ports' | 'usage' | 'yaml' | 'history';
+  id: 'logs' | 'terminal' | 'ports' | 'usage' | 'timeline' | 'yaml' | 'history';
   appliesTo: (type: ResourceType) => boolean;
   render: (type: ResourceType, object: KubernetesObject) => ReactNode;
 }
@@ -22,6 +23,10 @@ const withPods = new Set([
   'daemonsets.apps',
   'jobs.batch',
 ]);
+
+const withRollouts = new Set(['deployments.apps', 'statefulsets.apps', 'daemonsets.apps']);
+
+const TimelineTab = onDemand(async () => (await import('../timeline/timeline-tab')).TimelineTab);
 
 const tabs: readonly ObjectTab[] = [
   {
@@ -43,6 +48,11 @@ const tabs: readonly ObjectTab[] = [
     id: 'usage',
     appliesTo: (type) => nameOfType(type) === 'nodes' || (withPods.has(nameOfType(type)) && type.plural !== 'services'),
     render: (type, object) => <UsageCharts type={type} object={object} />,
+  },
+  {
+    id: 'timeline',
+    appliesTo: (type) => withRollouts.has(nameOfType(type)),
+    render: (type, object) => <TimelineTab type={type} object={object} />,
   },
   {
     id: 'yaml',
