@@ -12,30 +12,56 @@ const MAX_IDLE_STEPS = 5;
 /** The steps of the controllers from their first action to the creation of `pod`. */
 export function traceControllers(pod: PodPath, rollout: Rollout, beginning: Beginning, members: Members): Mark[] {
   const { workload, former, isRecreate } = rollout;
+  const { acted = pod.created } = beginning;
   // A StatefulSet's or DaemonSet's controller may begin by creating this pod.
   if (pod.created === beginning.acted) return [];
   const earlier = members.pods.slice(0, members.pods.indexOf(pod));
-  const permission = findPermission(pod, earlier, rollout, beginning);
-  const idle = findIdleTimes([...earlier, pod], rollout, members);
-  const failure = findWarning(
-    rollout.creatorEvents.filter(({ at }) => at.earliest <= pod.created.latest && at.latest >= beginning.notBefore),
-  );
-  const creation: Mark = { phase: 'create', at: pod.created, subject: pod.name, problem: failure };
-  const awaitsOldPods = workload.kind === 'Deployment' ? isRecreate : former.length > 0 && !hasSurge(rollout);
+  const creation = markCreation(pod, rollout, beginning);
+  const isRefused = creation.problem !== undefined;
   const oldPods: Mark = { phase: 'old-pods', at: pod.created };
+  const delays = [
+    ...findLateFirstPod(earlier, rollout, beginning, members),
+    ...findIdleTimes([...earlier, pod], rollout, members),
+  ];
 
+  const permission = findPermission(pod, earlier, rollout, beginning);
   if (permission !== undefined) {
-    const waited: Mark = { phase: isRecreate ? 'old-pods' : 'strategy', at: permission.at };
-    const isAtOnce = permission.at === beginning.acted || idle.at(-1)?.at === permission.at;
-    const before = idle.filter(({ at }) => at.earliest <= permission.at.latest);
-    return [...before, ...(isAtOnce ? [] : [waited]), permission.verb === 'delete' && !failure ? oldPods : creation];
+    const { at, verb } = permission;
+    const before = delays.filter((delay) => delay.at.earliest <= at.latest);
+    const isAtOnce =
+      at === acted || at === before.at(-1)?.at || (earlier.length === 0 && !isCertainlyBefore(acted, at));
+    const wait: Mark[] = isAtOnce ? [] : [{ phase: isRecreate ? 'old-pods' : 'strategy', at }];
+    return [...before, ...wait, verb === 'delete' && !isRefused ? oldPods : creation];
   }
-  // Without the event, the wait and the creation cannot be told apart.
-  const hasWaited = earlier.some(({ ready }) => ready !== undefined && ready.earliest <= pod.created.latest);
-  if (hasWaited && !isRecreate && !isAllAtOnce(rollout)) return [...idle, { phase: 'strategy', at: pod.created }];
-  if (members.laterCount > 0 && pod.created.earliest - (beginning.acted?.latest ?? 0) > REACTION_MS)
+  const awaited = earlier.flatMap(({ ready }) => (ready && ready.earliest <= pod.created.latest ? ready : []));
+  if (awaited.length > 0 && !isRecreate && !isAllAtOnce(rollout)) {
+    if (workload.kind !== 'Deployment') return [...delays, { phase: 'strategy', at: pod.created }];
+    // Without its event, the scaling lies between the readiness of an earlier pod and the creation of this one.
+    const earliest = Math.min(lastOf(awaited)!.earliest, pod.created.earliest);
+    return [...delays, { phase: 'strategy', at: { earliest, latest: pod.created.latest } }, creation];
+  }
+  if (members.laterCount > 0 && pod.created.earliest - acted.latest > REACTION_MS)
     return [{ phase: 'unrecorded', at: pod.created }];
-  return [awaitsOldPods && former.length > 0 && !failure ? oldPods : creation];
+  const awaitsOldPods = workload.kind === 'Deployment' ? isRecreate : !hasSurge(rollout);
+  return [awaitsOldPods && former.length > 0 && !isRefused ? oldPods : creation];
+}
+
+function markCreation({ name, created }: PodPath, { creatorEvents }: Rollout, { notBefore }: Beginning): Mark {
+  const events = creatorEvents.filter(({ at }) => at.earliest <= created.latest && at.latest >= notBefore);
+  return { phase: 'create', at: created, subject: name, problem: findWarning(events) };
+}
+
+/** The creation of a Deployment's first new pod, if it was late. That time belongs to the ReplicaSet controller, not to the strategy. */
+function findLateFirstPod(
+  [first]: readonly PodPath[],
+  rollout: Rollout,
+  beginning: Beginning,
+  members: Members,
+): Mark[] {
+  if (first === undefined || rollout.workload.kind !== 'Deployment' || rollout.isRecreate || members.laterCount > 0)
+    return [];
+  const isLate = first.created.earliest - (beginning.acted?.latest ?? Infinity) > REACTION_MS;
+  return isLate ? [markCreation(first, rollout, beginning)] : [];
 }
 
 /** What an unfinished rollout waits for while none of its pods is starting. */

@@ -76,7 +76,13 @@ function listSteps(pod: PodPath | undefined, rollout: Rollout, beginning: Beginn
   if (members.isComplete) {
     // The pod that was really last may have been deleted since.
     const available = (lastOf([last?.at, acted])?.latest ?? Infinity) + minReadyMs(rollout);
-    if (completed && completed.earliest - available > REACTION_MS) marks.push({ phase: 'unrecorded', at: completed });
+    if (completed && completed.earliest - available > REACTION_MS) {
+      // Pausing and resuming renews the time of completion, so without a sign of lost pods it is only an upper bound.
+      const arePodsLost = pod === undefined || members.laterCount > 0;
+      marks.push({ phase: 'unrecorded', at: arePodsLost ? completed : { ...completed, earliest: 0 } });
+    }
+    // Nothing says when a rollout ended whose pods have all been replaced.
+    if (completed === undefined && pod === undefined && members.laterCount > 0) return [];
   } else if (last?.isRunning !== true) {
     marks.push({ ...findWait(rollout, beginning, members), at: now, isRunning: true });
   }

@@ -42,6 +42,13 @@ export class EventLog {
     });
     return corrected.sort(byTime);
   }
+
+  /** How far the clock of the object's controller may be behind the API server's, by its last event. 0 if the two agree. */
+  controllerLagMs(object: DeepReadonly<KubernetesObject>): number {
+    const { at, storedAt } = this.about(object).at(-1) ?? {};
+    const lagMs = at && storedAt ? storedAt.latest - at.earliest : 0;
+    return lagMs > WRITE_DELAY_MS ? lagMs : 0;
+  }
 }
 
 function byTime({ at: a }: Occurrence, { at: b }: Occurrence): number {

@@ -1,4 +1,4 @@
-import { groupBy } from '#machinery';
+import { findCondition, groupBy } from '#machinery';
 import { type Moment } from '#timeline/texts';
 import { type Beginning, REACTION_MS } from './beginning';
 import { isCertainlyBefore } from './moments';
@@ -33,7 +33,8 @@ export function findMembers(rollout: Rollout, beginning: Beginning): Members {
     return { pods, laterCount: candidates.length - pods.length, isComplete: true };
   }
   const wanted = countWantedPods(rollout);
-  if (workload.kind === 'Deployment') {
+  // A pause overwrites the condition of a completed rollout, and a Deployment without a progress deadline has none.
+  if (workload.kind === 'Deployment' && !rollout.isPaused && findCondition(workload.status, 'Progressing')) {
     const isComplete = all.filter(({ isReadyNow }) => isReadyNow).length >= wanted;
     return { pods: candidates, laterCount: 0, isComplete };
   }
@@ -61,25 +62,27 @@ function countWantedPods({ workload }: Rollout): number {
 
 /**
  * StatefulSets and DaemonSets do not record when a rollout ended. It goes on while each pod follows the readiness of those before it, or
- * follows the controller's deletion of an old pod. Any other pod comes from scaling, or replaces a pod that was lost.
+ * follows the controller's deletion of an old pod, or was refused at first. Any other pod comes from scaling, or replaces a pod that was lost.
  */
 function takeUntilBreak(candidates: readonly PodPath[], rollout: Rollout, { acted }: Beginning): PodPath[] {
   const { workload, actions, creatorEvents, former } = rollout;
   const stopMs = (workload.spec?.template.spec?.terminationGracePeriodSeconds ?? 30) * 1000 + REACTION_MS;
   const deletions = actions.filter(({ verb }) => verb === 'delete');
   const hasAllEvents = actions.some(({ at }) => at === acted) && !creatorEvents.some(({ isCombined }) => isCombined);
-  const mayAwaitOldPod = former.length > 0 && !hasAllEvents;
+  const mayAwaitOldPod = former.length > 0 && (rollout.isRecreate || !hasAllEvents);
   const isOnDelete =
     workload.kind !== 'Deployment' && workload.spec?.updateStrategy?.type === 'OnDelete' && former.length > 0;
   const followsDeletion = (created: Moment): boolean =>
     former.length > 0 &&
     deletions.some(({ at }) => at.earliest <= created.latest && created.earliest - at.latest <= stopMs);
+  const refusals = creatorEvents.filter(({ reason }) => reason === 'FailedCreate');
   let busyUntil = acted?.latest ?? Infinity;
   const members: PodPath[] = [];
   for (const pod of candidates) {
     const gapMs = pod.created.earliest - busyUntil;
     const follows = gapMs <= (mayAwaitOldPod ? stopMs : REACTION_MS) || followsDeletion(pod.created);
-    if (!follows && !isOnDelete) break;
+    const wasRefused = refusals.some(({ at }) => Math.abs(at.earliest - busyUntil) <= REACTION_MS);
+    if (!follows && !wasRefused && !isOnDelete) break;
     members.push(pod);
     // A rough readiness may be days after the rollout.
     const ready = pod.isReadyRough ? Math.min(pod.ready!.latest, pod.ready!.earliest + stopMs) : pod.ready?.latest;

@@ -65,18 +65,18 @@ export function tracePod(pod: PodRecord, creations: readonly Action[], rollout: 
   const isBound = !rollout.workload.spec?.template.spec?.nodeName && scheduled?.status === 'True';
   const bound = isBound ? parseSecond(scheduled.lastTransitionTime) : undefined;
   const timesOf = (reason: string): Moment[] => events.filter((one) => one.reason === reason).map(({ at }) => at);
-  const problem = findWarning(events.filter(({ reason }) => reason === 'FailedScheduling'));
-  const scheduling: Mark[] = bound
-    ? [{ phase: 'schedule', at: refine(bound, timesOf('Scheduled')), subject: node, problem }]
-    : [];
-
   const nodeEvents = events.filter(({ reason }) => nodeReasons.has(reason));
   const clock = estimateNodeClock(pod, nodeEvents, bound ?? createdSecond);
   const onNode = traceContainers(
     pod,
     events.filter(({ reason }) => !/Schedul/.test(reason)),
   );
-  const marks = [...scheduling, ...onNode.marks.map((mark) => ({ ...mark, at: clock.toApiTime(mark.at) }))];
+  const marks = onNode.marks.map((mark) => ({ ...mark, at: clock.toApiTime(mark.at) }));
+  if (bound !== undefined) {
+    const problem = findWarning(events.filter(({ reason }) => reason === 'FailedScheduling'));
+    const at = notAfter(refine(bound, timesOf('Scheduled')), marks[0]?.at);
+    marks.unshift({ phase: 'schedule', at, subject: node, problem });
+  }
   const readiness = findFirstReadiness(
     pod,
     marks.at(-1)?.at ?? created,
@@ -87,7 +87,21 @@ export function tracePod(pod: PodRecord, creations: readonly Action[], rollout: 
   const isLost = readiness.ready !== undefined && !onNode.areAllStarted;
   const last = isLost ? ({ phase: 'unrecorded' } as const) : onNode.last;
   const lacksEvents = readiness.ready !== undefined && timesOf('Started').length === 0;
-  return { ...common, ...readiness, marks, last, lacksEvents, clockAheadMs: clock.aheadMs };
+  return {
+    ...common,
+    ...readiness,
+    created: notAfter(created, marks[0]?.at),
+    marks,
+    last,
+    lacksEvents,
+    clockAheadMs: clock.aheadMs,
+  };
+}
+
+/** A component records its event when it has the API's response. By then, the next component may have acted already. */
+function notAfter(reported: Moment, next: Moment | undefined): Moment {
+  const isNextFaster = next !== undefined && next.clockErrorMs === undefined && isCertainlyBefore(next, reported);
+  return isNextFaster && next.earliest === next.latest ? next : reported;
 }
 
 export function shorten(message: string | undefined): string | undefined {

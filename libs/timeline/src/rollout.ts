@@ -87,7 +87,7 @@ export function describeRollout({ workload, revisions, pods, events, now }: Reco
     oldPods: ownPods.filter((pod) => !isNew(pod)),
     actions: workloadEvents.flatMap((event) => parseAction(event) ?? []),
     creatorEvents: workload.kind === 'Deployment' && current ? log.fromController(current.object) : workloadEvents,
-    completed: current && findCompletion(workload, current),
+    completed: current && findCompletion(workload, current, log),
   };
 }
 
@@ -147,7 +147,7 @@ function isReused(current: Revision, former: readonly Revision[]): boolean {
   return isRenumbered || former.some(({ created }) => created.earliest > current.created.latest);
 }
 
-function findCompletion(workload: Workload, current: Revision): Moment | undefined {
+function findCompletion(workload: Workload, current: Revision, log: EventLog): Moment | undefined {
   if (workload.kind !== 'Deployment') return undefined;
   const { reason, message, lastUpdateTime } = findCondition(workload.status, 'Progressing') ?? {};
   const isComplete = reason === 'NewReplicaSetAvailable' && message?.includes(`"${current.name}"`) === true;
@@ -155,5 +155,7 @@ function findCompletion(workload: Workload, current: Revision): Moment | undefin
   // The condition has the controller's clock. The last write of the status, on the API server's clock, cannot be earlier.
   const reported = parseSecond(lastUpdateTime);
   const written = lastOf((workload.metadata?.managedFields ?? []).map(({ time }) => parseSecond(time)));
-  return reported && written && written.latest < reported.earliest ? written : reported;
+  if (reported === undefined) return undefined;
+  if (written !== undefined && written.latest < reported.earliest) return written;
+  return { ...reported, latest: reported.latest + log.controllerLagMs(workload) };
 }

@@ -94,13 +94,15 @@ describe('the timeline of a Deployment', () => {
       notes: [],
       request: { manager: 'deployer' },
     });
-    expect(timeline.steps.map(({ phase, service }) => `${service}: ${phase}`)).toEqual([
+    // Only the first pod on each node pulls the image.
+    expect(
+      timeline.steps.filter(({ phase }) => phase !== 'pull').map(({ phase, service }) => `${service}: ${phase}`),
+    ).toEqual([
       'deployment-controller: controller',
       'deployment-controller: strategy',
       'replicaset-controller: create',
       'scheduler: schedule',
       'node-agent: prepare',
-      ...(phasesOf(timeline).includes('pull') ? ['node-agent: pull'] : []),
       'node-agent: start',
       'node-agent: report',
     ]);
@@ -111,7 +113,7 @@ describe('the timeline of a Deployment', () => {
     expect(minMs).toBe(maxMs);
 
     const expired = withoutEvents(await web.records());
-    expect(phasesOf(expired)).toEqual(['controller', 'strategy', 'schedule', 'pull-and-start', 'report']);
+    expect(phasesOf(expired)).toEqual(['controller', 'strategy', 'create', 'schedule', 'pull-and-start', 'report']);
     expect(noteIds(expired)).toEqual(['events-missing']);
     expectAbout(expired.duration, 30);
     expect(expired.steps.every(({ duration }) => duration.maxMs > duration.minMs)).toBe(true);
@@ -172,13 +174,23 @@ describe('the timeline of a Deployment', () => {
     await web.change({ paused: true }, 2);
     await web.deploy(2, 60);
     expect(await web.timeline()).toMatchObject({ state: 'paused', revision: undefined, steps: [{ phase: 'paused' }] });
-    await web.change({ paused: false }, 5);
-    await web.change({ paused: true }, 45);
+    await web.change({ paused: false }, 1);
+    await web.change({ paused: true }, 49);
     await web.change({ paused: false }, 30);
     const timeline = await web.timeline();
     expect(timeline).toMatchObject({ state: 'complete', longestPhase: 'controller' });
     expectAbout(totalOf(timeline, 'controller'), 60);
     expectAbout(totalOf(timeline, 'idle'), 40);
+  });
+
+  it('does not count a pause after the rollout as its time', async () => {
+    const web = await new Workload('Deployment').create({}, 60);
+    await web.change({ paused: true, replicas: 2 }, 15);
+    const paused = await web.timeline();
+    expect(paused).toMatchObject({ state: 'complete', podCount: 1 });
+    expectAbout(paused.duration, 10);
+    await web.change({ paused: false, replicas: 1 }, 5);
+    expect((await web.timeline()).duration?.minMs).toBeLessThan(18_000);
   });
 
   it('does not take a later write of the same manager for the request', async () => {
@@ -201,9 +213,9 @@ describe('the timeline of a Deployment', () => {
       { initContainers },
       slowStop,
     );
-    await web.deploy(2, 5);
+    await web.deploy(2, 1);
     expect((await web.timeline()).steps.at(-1)).toMatchObject({ phase: 'old-pods', isRunning: true });
-    await cluster.advance('10s');
+    await cluster.advance('14s');
     expect((await web.timeline()).steps.at(-1)).toMatchObject({ phase: 'init', subject: 'migrate', isRunning: true });
     await cluster.advance('20s');
     const records = await web.records();
@@ -219,6 +231,16 @@ describe('the timeline of a Deployment', () => {
     const timeline = await web.timeline();
     expect(timeline.steps.at(-1)).toMatchObject({ phase: 'create', service: 'replicaset-controller', isRunning: true });
     expect(formatTimeline(timeline, alignColumns)).toMatch(/Reported for pod creation: .*"nobody" not found/);
+  });
+
+  it('attributes a late first pod to the ReplicaSet controller, and not to the strategy', async () => {
+    const web = await new Workload('Deployment').create({ replicas: 2, ...oneByOne }, 15);
+    await web.deploy(2, 30, { serviceAccountName: 'late' });
+    await cluster.apply({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { ...web.key, name: 'late' } });
+    await cluster.advance('70s');
+    const timeline = await web.timeline();
+    expect(timeline).toMatchObject({ state: 'complete', longestPhase: 'create' });
+    expectAbout(totalOf(timeline, 'strategy'), 10);
   });
 
   it.each([90_000, -90_000])('corrects a node whose clock is ahead by %d ms', async (aheadMs) => {
@@ -264,21 +286,21 @@ describe.each(['StatefulSet', 'DaemonSet'] as const)('the timeline of a %s', (ki
   const spec = kind === 'StatefulSet' ? { replicas: 2 } : {};
 
   it('follows an update and a rollback pod by pod', async () => {
-    const slowStop = { ...annotations, 'nestor.dev/fake-termination-delay': '5s' };
+    const slowStop = { ...annotations, 'nestor.dev/fake-termination-delay': '20s' };
     const web = await new Workload(kind).create(spec, 25, {}, slowStop);
     expectAbout((await web.timeline()).duration, kind === 'StatefulSet' ? 20 : 10);
     for (const tag of [2, 1]) {
-      await web.deploy(tag, 17);
+      await web.deploy(tag, 33);
       expect(await web.timeline()).toMatchObject({ state: 'progressing', podCount: 1 });
       expect((await web.timeline()).steps.at(-1)).toMatchObject({ phase: 'old-pods', isRunning: true });
-      await cluster.advance('20s');
+      await cluster.advance('35s');
       const records = await web.records();
       const timeline = deriveTimeline(records);
       expect(timeline).toMatchObject({ state: 'complete', podCount: 2, request: { manager: 'deployer' } });
       expect(noteIds(timeline)).toEqual(tag === 1 ? ['rollback'] : []);
-      expectAbout(totalOf(timeline, 'strategy'), 15);
-      expectAbout(totalOf(timeline, 'old-pods'), 5);
-      for (const { duration } of [timeline, withoutEvents(records)]) expectAbout(duration, 30);
+      expectAbout(totalOf(timeline, 'strategy'), 30);
+      expectAbout(totalOf(timeline, 'old-pods'), 20);
+      for (const { duration } of [timeline, withoutEvents(records)]) expectAbout(duration, 60);
     }
   });
 
@@ -289,6 +311,19 @@ describe.each(['StatefulSet', 'DaemonSet'] as const)('the timeline of a %s', (ki
     const timeline = await web.timeline();
     expect(timeline).toMatchObject({ state: 'complete', podCount: 1, notes: [{ id: 'later-pods', count: 1 }] });
     expectAbout(timeline.duration, 10);
+
+    await cluster.client.delete(resources.pods, await web.lastPod());
+    await cluster.advance('25s');
+    expect(formatTimeline(await web.timeline(), alignColumns)).toContain('The records of its rollout are gone');
+  });
+
+  it('counts the time in which the API refused its pods', async () => {
+    const web = await new Workload(kind).create(spec, 20, { serviceAccountName: 'late' });
+    await cluster.apply({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { ...web.key, name: 'late' } });
+    await cluster.advance('60s');
+    const timeline = await web.timeline();
+    expect(timeline).toMatchObject({ state: 'complete', podCount: 2, notes: [] });
+    expect(timeline.duration?.minMs).toBeGreaterThan(28_000);
   });
 });
 
