@@ -13,7 +13,7 @@ export { collectionPath, withQuery } from './src/paths';
 export { type Fence, fenceHeader, formatFence, parseFence } from './src/fence';
 export { connect, type ConnectOptions, findCluster, inClusterAccess, usesServiceAccount } from './src/connect';
 export { type Connection, readWatchEvents, type WatchEvent } from './src/connection';
-export { createHttpClient, HttpConnection, type HttpConnectionOptions } from './src/http-client';
+export { createHttpClient, HttpConnection } from './src/http-client';
 export { type Reply, TransportError } from './src/transport';
 export { type ClosableObjectClient, createTransportClient } from './src/transport-client';
 export { identityHeaders, openPool, type ServerAccess, streamOptionsOf, tlsOptionsOf } from './src/server-access';

@@ -152,7 +152,7 @@ it('does not start without the permission', async () => {
 });
 
 it("connects through the kubeconfig's proxy, again after the proxy has dropped it", async () => {
-  const { port } = new URL(parse(cluster.kubeconfig).clusters[0].cluster.server);
+  const { port } = new URL(cluster.server);
   const tunnels: Socket[] = [];
   const proxy = createServer().on('connect', (_, client: Socket) => {
     const server = connect(Number(port), '127.0.0.1', () => client.write('HTTP/1.1 200 OK\r\n\r\n'));
@@ -208,7 +208,7 @@ describe('nestor bus', () => {
     const changes = json.printed.stdout
       .trim()
       .split('\n')
-      .map((line) => JSON.parse(line));
+      .map((line) => JSON.parse(line) as Change);
     expect(changes.filter(isOurs).map(describeChange)).toEqual(['ADDED ours-old listed', 'MODIFIED ours-old']);
     table.child.kill('SIGINT');
     expect(await once(table.child, 'exit')).toEqual([0, null]);
@@ -221,11 +221,11 @@ describe('nestor bus', () => {
     const { url, credsFile, caFile, subjects } = JSON.parse(
       (await promisify(execFile)(process.execPath, words)).stdout,
     );
-    expect([subjects, statSync(credsFile).mode & 0o077]).toEqual([[maps], 0]);
+    expect([subjects, statSync(join(directory, 'bus.creds')).mode & 0o077]).toEqual([[maps], 0]);
     const connection = await connectNats({
       servers: url,
       tls: { caFile, handshakeFirst: true, ALPNProtocols: ['nats'] },
-      authenticator: credsAuthenticator(readFileSync(credsFile)),
+      authenticator: credsAuthenticator(readFileSync(String(credsFile))),
     } as ConnectionOptions);
     cleanUps.push(() => connection.close());
     const received: unknown[] = [];

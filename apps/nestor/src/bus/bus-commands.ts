@@ -1,8 +1,9 @@
 import { type Command } from 'commander';
-import { dataDir, kubeconfigHelp, outputOption } from '../options/common-options';
+import { dataDir, outputOption } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 import { seconds } from '../options/parsers';
 
+const kubeconfigHelp = 'default: KUBECONFIG, ~/.kube/config, or that in the data directory';
 const resourcesHelp = 'as for kubectl (pods, deploy), or subjects (nestor.event.apps.*)';
 
 export function addBusCommands(bus: Command): void {

@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { type Command } from 'commander';
 import { eventSubject } from '#bus';
 import {
   describeChange,
@@ -8,9 +9,10 @@ import {
   type SubjectChange,
   watchBus,
 } from '#client/subscriber';
-import { type AdministratorOptions, readCredentials, withCluster } from '#cluster';
+import { type AdministratorOptions, withCluster } from '#cluster';
 import { countOf, keyOf } from '#machinery';
 import { type OutputOptions, printJson, shellWord, withInterruption } from '#terminal';
+import { callerAccess } from '../options/caller';
 
 type Options = AdministratorOptions & OutputOptions;
 
@@ -19,9 +21,10 @@ const widths = [8, 6, 8, 13, 30];
 export async function watch(
   names: readonly string[],
   options: Options & { readonly namespace?: string; readonly existing: boolean },
+  command: Command,
 ): Promise<void> {
   const { namespace, output } = options;
-  const access = await readCredentials(options);
+  const access = await callerAccess(options, command);
   // The reader has gone, as `head` does.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(error.code === 'EPIPE' ? 0 : 1));
   const onChanges = async (changes: readonly SubjectChange[]): Promise<void> => {
@@ -51,9 +54,10 @@ export async function watch(
 export async function writeCredentials(
   names: readonly string[],
   options: Options & { readonly directory: string; readonly duration?: number },
+  command: Command,
 ): Promise<void> {
   const { directory, duration: expirationSeconds, output } = options;
-  const access = await readCredentials(options);
+  const access = await callerAccess(options, command);
   const saved = await withCluster(access, async (client) =>
     saveCredentials(access, client, directory, { subjects: await findSubjects(client, names), expirationSeconds }),
   );

@@ -31,9 +31,9 @@ const changesDirectory = /^(up|down|snapshot \w+|node (join|reset)|store (trio|s
 /** Commands that create or delete a cluster. A second `nestor down --purge` must not delete the next one. */
 const needsName = /^(up|config|down|snapshot restore|node \w+|store trio)$/;
 /** These take a context of the kubeconfig in the data directory. */
-const combinesContext = /^(why|timeline|compose [\w-]+)$/;
-/** Commands that only read, and work on any Kubernetes: kubectl's current context selects their cluster. */
-const followsKubectl = /^(why|timeline)$/;
+const combinesContext = /^(why|timeline|bus \w+|compose [\w-]+)$/;
+/** Commands that only read, with the caller's own rights: kubectl's current context selects their cluster. */
+const followsKubectl = /^(why|timeline|bus \w+)$/;
 const worksFromLaptop = /^(image|status|spread|server backup|volume|team|user)\b/;
 
 /**

@@ -12,8 +12,7 @@ type TimelineOptions = AdministratorOptions & OutputOptions & { readonly namespa
 export async function timeline(words: readonly string[], options: TimelineOptions, command: Command): Promise<void> {
   const isOneName = words.length === (words[0]?.includes('/') ? 1 : 2);
   if (!isOneName) throw new UserError('name one workload, such as deployment/web');
-  const isChosen = ['dataDir', 'name'].some((option) => command.getOptionValueSource(option) === 'cli');
-  const access = await callerAccess(options, isChosen);
+  const access = await callerAccess(options, command);
   const records = await withCluster(access, async (client) => {
     const resolver = new TargetResolver(client, options.namespace ?? access.namespace ?? 'default');
     const { ref } = await resolver.resolve(objectNames(words)[0]!);

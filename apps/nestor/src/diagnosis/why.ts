@@ -27,8 +27,7 @@ interface WhyOptions extends AdministratorOptions, OutputOptions {
 export function why(words: readonly string[], options: WhyOptions, command: Command): Promise<void> {
   return exitByCauses(async () => {
     const ask = questionOf(words, options);
-    const isChosen = ['dataDir', 'name'].some((option) => command.getOptionValueSource(option) === 'cli');
-    const access = await callerAccess(options, isChosen);
+    const access = await callerAccess(options, command);
     const client = createKubeconfigClient(access, { userAgent: 'nestor-why', connections: inquiryConnections });
     const { allNamespaces } = options;
     const scope = {

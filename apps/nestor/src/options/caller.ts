@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { type Command } from 'commander';
 import { type ClusterAccess, loadKubeconfig, NoContextError } from '#client';
 import { type AdministratorOptions, dataDirectory } from '#cluster';
 
@@ -8,8 +9,9 @@ import { type AdministratorOptions, dataDirectory } from '#cluster';
  */
 export function callerAccess(
   { dataDir, kubeconfig, context }: AdministratorOptions,
-  isDataDirChosen: boolean,
+  command: Command,
 ): Promise<ClusterAccess> {
+  const isDataDirChosen = ['dataDir', 'name'].some((option) => command.getOptionValueSource(option) === 'cli');
   const own = { kubeconfig: dataDirectory(dataDir).kubeconfig, isLocal: true, context };
   if (kubeconfig === undefined && isDataDirChosen) return loadKubeconfig(own);
   return loadKubeconfig({ kubeconfig, context }).catch((error: unknown) => {

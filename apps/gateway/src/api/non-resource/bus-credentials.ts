@@ -11,24 +11,22 @@ import {
 import { componentLogSubject, logQueue, logReadySubject, logSubject } from '#bus/log-batches';
 import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
 import { type UserInfo } from '#kinds';
-import { type Clock, badRequest, genericServerResponse, isObject, scaleTimeout, tryParseJson } from '#machinery';
+import { type Clock, badRequest, genericServerResponse, scaleTimeout } from '#machinery';
 import { type BusPermissions, issueBusToken } from '#pki';
 import { users as componentUsers } from '#process';
 import { authenticated } from '../../auth/authn/authenticator';
 import { type Authorizer, resourceAttributes, type ResourceRequest } from '../../auth/authz/attributes';
 import { type GatewayConfig } from '../../config';
-import { type ApiRequest } from '../../core/request/api-request';
 import { jsonResult } from '../../core/request/api-result';
 import { type PathRoute } from '../../core/request/path-route';
 import { type ResourceTable } from '../../core/resources/resource-table';
 import { readServerUrls } from '../../core/server-urls';
+import { isNode, nodePrefix, readCredentialsRequest } from '../subscribers/credentials-request';
 
 const lifetimeMs = 24 * 3600_000;
-const nodePrefix = 'system:node:';
 const nodesSubject = eventSubject('', 'nodes');
 /** Nodes ask for the list of servers less often in a larger cluster. */
 const [POLL_MS_PER_NODE, LONGEST_POLL_MS] = [50, 60_000];
-const longestBody = 64 << 10;
 
 export interface BusCredentialsOptions extends NonNullable<GatewayConfig['bus']> {
   readonly groupsOf: (user: string) => readonly string[];
@@ -153,20 +151,4 @@ function watchableResources({ table, roles = [] }: BusCredentialsOptions): { gro
 
 function isAllowed(authorizer: Authorizer, user: UserInfo, request: ResourceRequest): boolean {
   return authorizer.authorize(resourceAttributes(user, request)).allowed;
-}
-
-export function isNode({ name, groups }: UserInfo): boolean {
-  return name.startsWith(nodePrefix) && groups.includes('system:nodes');
-}
-
-/** @throws BadRequest */
-export async function readCredentialsRequest({
-  body,
-}: ApiRequest): Promise<{ publicKey: string } & Record<string, unknown>> {
-  const bytes = await body.bytes();
-  if (bytes === undefined || bytes.length > longestBody) throw badRequest('send {"publicKey": "U…"}');
-  const value = tryParseJson(bytes.toString('utf8'));
-  if (value === undefined) throw badRequest('the body is not JSON');
-  if (!isObject(value) || typeof value['publicKey'] !== 'string') throw badRequest('publicKey: Required value');
-  return { ...value, publicKey: value['publicKey'] };
 }

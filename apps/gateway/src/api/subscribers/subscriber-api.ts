@@ -2,7 +2,7 @@ import { Injectable } from '@nestjs/common';
 import { LazyModuleLoader, type ModuleRef } from '@nestjs/core';
 import { busCredentialsPath, busObjectsPath, busReplayPath } from '#bus';
 import { type PathRoute } from '../../core/request/path-route';
-import { isNode } from '../non-resource/bus-credentials';
+import { isNode } from './credentials-request';
 
 const paths = [busCredentialsPath, busObjectsPath, busReplayPath];
 

@@ -16,7 +16,7 @@ import { forbiddenBy } from '../../auth/authz/forbidden';
 import { type ApiRequest } from '../../core/request/api-request';
 import { type ApiResult, jsonResult } from '../../core/request/api-result';
 import { infoOf } from '../../core/request/request-info';
-import { readCredentialsRequest } from '../non-resource/bus-credentials';
+import { readCredentialsRequest } from './credentials-request';
 import { EventHistory } from './event-history';
 import { PublicSubjects } from './public-subjects';
 

@@ -70,7 +70,7 @@ async function subscribe(connection: NatsConnection, pattern: string, queue?: st
 }
 
 function connectLine(info: string, credentials: { token: string; seed: string }): string {
-  const { nonce } = JSON.parse(info.slice('INFO'.length));
+  const { nonce } = JSON.parse(info.slice('INFO'.length)) as { nonce: string };
   return `CONNECT ${JSON.stringify(authenticator(() => credentials)(nonce))}\r\n`;
 }
 
