@@ -101,7 +101,12 @@ export class ChangeStream {
       return [];
     }
     const { message, bytes } = next;
-    if (message.prev > revision) return this.replay(revision);
+    if (message.prev > revision) {
+      const replayed = await this.replay(revision);
+      // The gateway that has responded lags behind the one that has sent the message.
+      if (this.revision === revision) await delay(this.options.clock, retryDelays.firstMs);
+      return replayed;
+    }
     // A subscription that begins in the past comes from a gateway that lags, or from a store that has gone back. A replay tells which.
     const isInThePast = message.prev === message.rev && message.rev < revision;
     const changes = isInThePast ? await this.replay(revision) : this.apply(message, revision);

@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { type Duplex } from 'node:stream';
 import { subjectMatcher, verifyNatsSignature } from '#bus';
-import { type UserInfo } from '#kinds';
 import { type Clock, scaleTimeout, type Timer } from '#machinery';
 import { type SubscriberClaims, type SubscriberTokens } from '#pki';
 import { type Logger } from '#telemetry';
@@ -16,7 +15,7 @@ const handshakeMs = scaleTimeout(10_000);
 const heartbeatMs = 30_000;
 /** A client that has neither answered a ping nor read anything for so long is gone. */
 const staleMs = 120_000;
-/** More than a client needs to restore the most subscriptions that it may have. */
+/** More than a client needs to restore the most subscriptions that it may have. Each subject of a wildcard counts as a command. */
 const maximumCommandsPerCheck = 2_048;
 /** Time for the client to read the error that ends its connection. */
 const lingerMs = 1_000;
@@ -37,6 +36,8 @@ export class SubscriberConnection {
   private readonly subscriptions: Subscriptions;
   /** Undefined until the client has authenticated. */
   private claims: SubscriberClaims | undefined;
+  /** The subjects that the token and RBAC allowed at the last check. */
+  private allowed: readonly string[] = [];
   private isVerbose = false;
   private isClosed = false;
   private timer: Timer | undefined;
@@ -85,6 +86,7 @@ export class SubscriberConnection {
     if (command.name === 'CONNECT' && this.claims === undefined) {
       this.claims = await this.authenticate(command.jwt, command.signature);
       this.isVerbose = command.isVerbose;
+      this.updateAllowed(this.claims);
       this.checkNamedSubjects();
       this.options.admit(this.claims.user, this.stream);
     }
@@ -132,19 +134,23 @@ export class SubscriberConnection {
     if (queue !== undefined) return formatError(`${refusal} using queue "${queue}": the bus has no queue groups`);
     // A subject that the token names may lack its CRD for the moment.
     const isNamed = this.claims?.subjects?.includes(pattern) === true;
-    if (!isNamed && this.listAllowed(pattern).length === 0) return formatError(refusal);
+    const { length } = this.listAllowed(pattern);
+    if (!isNamed && length === 0) return formatError(refusal);
+    this.commandsSinceCheck += length;
     this.subscriptions.add(id, pattern);
     return undefined;
   }
 
   private listAllowed(pattern: string): string[] {
+    const matches = subjectMatcher(pattern);
+    // A CRD may have been deleted since the last check.
+    return this.allowed.filter((subject) => matches(subject) && this.options.subjects.find(subject) !== undefined);
+  }
+
+  private updateAllowed({ user: name, groups, subjects: patterns = ['>'] }: SubscriberClaims): void {
     const { subjects } = this.options;
-    const { user: name, groups, subjects: named = ['>'] } = this.claims!;
-    const user: UserInfo = { name, groups };
-    const matchers = named.map(subjectMatcher);
-    return subjects
-      .matching(pattern)
-      .filter((subject) => matchers.some((matches) => matches(subject)) && subjects.isAllowed(user, subject));
+    const named = new Set(patterns.flatMap((pattern) => subjects.matching(pattern)));
+    this.allowed = [...named].filter((subject) => subjects.isAllowed({ name, groups }, subject));
   }
 
   private scheduleCheck(): void {
@@ -168,6 +174,7 @@ export class SubscriberConnection {
     }
     if (clock.now() >= this.claims.expiresAt) throw new NatsProtocolError('User Authentication Expired');
     if (now - this.heardAt >= staleMs) throw new NatsProtocolError('Stale Connection');
+    this.updateAllowed(this.claims);
     this.subscriptions.update();
     if (now - this.heartbeatAt < heartbeatMs) return;
     this.heartbeatAt = now;

@@ -263,9 +263,10 @@ describe('a subscriber', () => {
       [1, 2, 3, 4, 5].map((id) => `SUB ${subject} ${id}\r\n`).join(''),
       'maximum subscriptions',
     ],
+    ['keeps subscribing to everything', 'SUB > 1\r\nUNSUB 1\r\n'.repeat(100), 'too many commands'],
     ['floods the gateway', 'PING\r\n'.repeat(5000), 'too many commands'],
   ])('that %s is disconnected', async (_, commands, error) => {
-    const { socket, received } = await connectRaw('reader');
+    const { socket, received } = await connectRaw('admin');
     socket.write(commands);
     await until(() => received().includes(`-ERR '${error}`) && socket.closed);
   });

@@ -3,6 +3,7 @@ import { type PublicSubjects } from '../../api/subscribers/public-subjects';
 import { type MessageSource } from './message-source';
 import { formatMessage, NatsProtocolError } from './nats-protocol';
 
+const maximumSubscriptions = 256;
 /** Counts each subject of a wildcard. */
 const maximumStreams = 1024;
 /** Each subscription to a subject multiplies its traffic. */
@@ -45,14 +46,19 @@ export class Subscriptions {
   private readonly byId = new Map<string, Subscription>();
   /** In the order in which they became due. */
   private readonly due = new Set<Stream>();
+  private readonly streams = new Set<Stream>();
+  private readonly streamsOfSubject = new Map<string, number>();
   private isSending = false;
 
   constructor(private readonly options: SubscriptionsOptions) {}
 
-  /** As in NATS, an ID that is in use keeps its subscription. @throws NatsProtocolError beyond the limits */
+  /**
+   * As in NATS, an ID that is in use keeps its subscription.
+   * @throws NatsProtocolError beyond the limits
+   */
   add(id: string, pattern: string): void {
     if (this.byId.has(id)) return;
-    if (this.byId.size >= maximumStreams) throw new NatsProtocolError('maximum subscriptions exceeded');
+    if (this.byId.size >= maximumSubscriptions) throw new NatsProtocolError('maximum subscriptions exceeded');
     const subscription: Subscription = { id, pattern, streams: new Map(), sent: 0, lastMessage: Infinity };
     this.byId.set(id, subscription);
     this.updateStreams(subscription);
@@ -78,7 +84,7 @@ export class Subscriptions {
 
   /** Sends a message on each subject, with which the subscriber's revision stays ahead of the store's compaction. */
   sendHeartbeats(): void {
-    for (const stream of this.listStreams()) this.markDue(stream);
+    for (const stream of this.streams) this.markDue(stream);
   }
 
   close(): void {
@@ -97,9 +103,8 @@ export class Subscriptions {
   }
 
   private openStream(subscription: Subscription, subject: string): void {
-    const open = this.listStreams();
-    const ofSubject = open.filter((stream) => stream.subject === subject);
-    if (open.length >= maximumStreams || ofSubject.length >= maximumStreamsOfSubject)
+    const ofSubject = this.streamsOfSubject.get(subject) ?? 0;
+    if (this.streams.size >= maximumStreams || ofSubject >= maximumStreamsOfSubject)
       throw new NatsProtocolError('maximum subscriptions exceeded');
     const markDue = (): void => this.markDue(stream);
     const unsubscribe = this.options.subjects.find(subject)!.cache.subscribe({ onEvents: markDue, onReset: markDue });
@@ -111,17 +116,17 @@ export class Subscriptions {
       unsubscribe,
     };
     subscription.streams.set(subject, stream);
+    this.streams.add(stream);
+    this.streamsOfSubject.set(subject, ofSubject + 1);
     markDue();
   }
 
   private closeStream(stream: Stream): void {
     stream.unsubscribe();
     stream.subscription.streams.delete(stream.subject);
+    this.streams.delete(stream);
+    this.streamsOfSubject.set(stream.subject, (this.streamsOfSubject.get(stream.subject) ?? 1) - 1);
     this.due.delete(stream);
-  }
-
-  private listStreams(): Stream[] {
-    return [...this.byId.values()].flatMap(({ streams }) => [...streams.values()]);
   }
 
   private markDue(stream: Stream): void {
@@ -147,7 +152,7 @@ export class Subscriptions {
     const resource = subjects.find(subject);
     if (resource === undefined) return;
     const { rev, hasMore, payload } = isAnnounced ? await source.next(resource, revision) : source.beginAt(revision);
-    if (subscription.streams.get(subject) !== stream) return;
+    if (!this.streams.has(stream)) return;
     stream.revision = rev;
     stream.isAnnounced = true;
     if (hasMore) this.due.add(stream);
