@@ -1,6 +1,7 @@
 import { NestFactory } from '@nestjs/core';
 import { type ControllerDependencies } from '#controller';
 import { type RunningComponent } from '#telemetry';
+import { Scheduler } from './src/scheduler';
 import { type SchedulerConfig, SchedulerModule } from './src/scheduler.module';
 
 /** Starts the scheduler, which binds pods while this replica leads. Resolves without waiting for leadership. */
@@ -13,5 +14,6 @@ export async function createScheduler(
     abortOnError: false,
   });
   let stopped: Promise<void> | undefined;
-  return { name: 'scheduler', stop: () => (stopped ??= context.close()) };
+  const countQueued = (): number => context.get(Scheduler).countQueued();
+  return { name: 'scheduler', countQueued, stop: () => (stopped ??= context.close()) };
 }

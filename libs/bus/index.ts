@@ -1,5 +1,13 @@
 /** Requests and events between components, over NATS or within one process, with one contract. */
-export { type Bus, BusError, type BusErrorCode, type BusSubscription, type Message, type Payload } from './src/bus';
+export {
+  type Bus,
+  BusError,
+  type BusErrorCode,
+  type BusSubscription,
+  type BusTraffic,
+  type Message,
+  type Payload,
+} from './src/bus';
 export {
   type EventMessage,
   type ObjectEvent,

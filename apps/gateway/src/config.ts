@@ -1,4 +1,5 @@
 import { type Server } from 'node:https';
+import { type PartsReport, type ReplicaState } from '#bus/usage';
 import { type DeclaredRole } from '#api';
 import { type Problem } from '#diagnosis';
 import { type FeatureGate } from '#kinds';
@@ -116,8 +117,14 @@ export interface SharedServing {
   close(): void;
   /** The metrics of all processes, in Prometheus' text format. */
   renderMetrics(): Promise<string>;
-  /** In a worker: the problems of the cluster, as its parent finds them. */
-  findProblems?(): Promise<readonly Problem[]>;
+  /** In a worker: asks for what only its parent can find out. */
+  askParent?<Topic extends keyof ParentFindings>(topic: Topic): Promise<ParentFindings[Topic]>;
+}
+
+export interface ParentFindings {
+  readonly problems: readonly Problem[];
+  readonly parts: PartsReport;
+  readonly state: ReplicaState;
 }
 
 /** Configuration of a gateway. Certificates and keys are PEM texts, not file names. */

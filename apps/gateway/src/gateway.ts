@@ -13,6 +13,7 @@ import { retainTick } from './core/retain-tick';
 import { GatewayModule } from './gateway.module';
 import type * as workers from './lifecycle/workers';
 import { type ClusterParts } from './core/cluster-parts';
+import { PartsReader } from './extensions/problems/parts-reader';
 import { ProblemFinder } from './extensions/problems/problem-finder';
 import type * as encryptionAtRest from './storage/encryption';
 import { createAdapter } from './transport/http/server';
@@ -69,7 +70,11 @@ export async function createGateway(given: GatewayConfig, deps: GatewayDependenc
   const { port } = app.get(ServerService);
   logger.info({ port }, 'serving');
   const { registry: metrics } = app.get(GatewayMetrics);
-  pool?.start(port, metrics, () => app.get(ProblemFinder).find());
+  pool?.start(port, metrics, {
+    problems: () => app.get(ProblemFinder).find(),
+    parts: () => app.get(PartsReader).readParts(),
+    state: () => app.get(PartsReader).readOwnState(),
+  });
   let stopped: Promise<void> | undefined;
   return {
     name: 'gateway',

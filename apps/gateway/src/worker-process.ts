@@ -4,8 +4,7 @@ import { createInProcessBus } from '#bus';
 import { systemClock } from '#machinery';
 import { ChannelStore } from '#store/channel';
 import { createLogger, processMetrics } from '#telemetry';
-import { type Problem } from '#diagnosis';
-import { type SharedServing } from './config';
+import { type ParentFindings, type SharedServing } from './config';
 import { createGateway, type RunningGateway } from './gateway';
 import {
   type FromWorker,
@@ -22,7 +21,12 @@ const say = (message: FromWorker): void => void process.send?.(message);
 class FromParent implements SharedServing {
   readonly isWorker = true;
   private server: Server | undefined;
-  private readonly waiting: Record<Question, ((text: string) => void)[]> = { metrics: [], problems: [] };
+  private readonly waiting: Record<Question, ((text: string) => void)[]> = {
+    metrics: [],
+    problems: [],
+    parts: [],
+    state: [],
+  };
 
   constructor(
     private readonly port: number,
@@ -46,8 +50,8 @@ class FromParent implements SharedServing {
     return this.ask('metrics');
   }
 
-  async findProblems(): Promise<readonly Problem[]> {
-    return JSON.parse(await this.ask('problems')) as Problem[];
+  async askParent<Topic extends keyof ParentFindings>(topic: Topic): Promise<ParentFindings[Topic]> {
+    return JSON.parse(await this.ask(topic)) as ParentFindings[Topic];
   }
 
   /** @param socket undefined if the client has disconnected meanwhile */

@@ -1,4 +1,5 @@
 import { type Bus } from '#bus';
+import { type ReplicaState } from '#bus/usage';
 import { type ObjectClient } from '#client';
 import { type ControllerDependencies, type InformerFactory } from '#controller';
 import { type ImageLogins } from '#images';
@@ -18,6 +19,8 @@ export interface NodeAgentDependencies
   readonly imageLogins?: ImageLogins;
   /** Receives the usage reports of the node, and the logs of its containers if there is a log service. */
   readonly bus: Pick<Bus, 'publish' | 'subscribe' | 'request'>;
+  /** What the agent tells a gateway about its process. Default: only the time. */
+  readonly readState?: () => ReplicaState;
 }
 
 /** How the service proxy and the network policies of the host learn about the pods of a node. */

@@ -14,6 +14,7 @@ import {
   LOGGER,
   NETWORK_HOOKS,
   RANDOM,
+  READ_STATE,
   RECORDER,
   REGISTRY,
   RUNTIME,
@@ -39,6 +40,7 @@ const providers: Provider[] = [
   fromScope(LOGGER, ({ logger, config }) => logger.child({ node: config.nodeName })),
   fromScope(REGISTRY, ({ metrics }) => metrics),
   fromScope(RECORDER, (scope) => scope.recorder('kubelet', scope.config.nodeName)),
+  fromScope(READ_STATE, ({ readState, clock }) => readState ?? (() => ({ time: clock.now() }))),
   fromScope(NETWORK_HOOKS, (scope) => scope),
   KubeletMetrics,
   {

@@ -72,7 +72,13 @@ export async function runAgents(
     const preferredPort = port === 0 && hasRealPods && nodeName === first ? KUBELET_PORT : undefined;
     return start(
       { ...config, nodeName, server: { ...server, preferredPort } },
-      { ...own, bus: components.bus, imageLogins, ...hooks },
+      {
+        ...own,
+        bus: components.bus,
+        readState: () => components.readState([users.node(nodeName)]),
+        imageLogins,
+        ...hooks,
+      },
     );
   };
   const startNode = async (nodeName: string): Promise<RunningNodeAgent> => {

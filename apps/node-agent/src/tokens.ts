@@ -18,3 +18,5 @@ export const RECORDER = Symbol('recorder');
 export const NETWORK_HOOKS = Symbol('network hooks');
 /** `HostInfo`. */
 export const HOST = Symbol('host');
+/** `() => ReplicaState`. */
+export const READ_STATE = Symbol('read state');

@@ -103,6 +103,12 @@ export class Scheduler implements OnApplicationBootstrap, OnApplicationShutdown 
     metrics.observeQueue(() => this.queue.counts());
   }
 
+  /** Pods that fit on no node do not count: they wait for the cluster to change, not for the scheduler. */
+  countQueued(): number {
+    const { active, backoff } = this.queue.counts();
+    return active + backoff;
+  }
+
   /** Does not wait for leadership. */
   onApplicationBootstrap(): void {
     const { elector, logger } = this.deps;

@@ -33,6 +33,14 @@ export interface BusSubscription {
   close(): void;
 }
 
+/** The messages of one connection since it was opened. Requests and responses count too. */
+export interface BusTraffic {
+  readonly sent: number;
+  readonly received: number;
+  /** The ID of the NATS server that has the connection. */
+  readonly brokerId?: string;
+}
+
 export type BusErrorCode = 'no-responders' | 'timeout' | 'disconnected' | 'closed' | 'too-large' | 'remote';
 
 export class BusError extends Error {
@@ -71,6 +79,8 @@ export interface Bus {
    * `close` are still handled; they have all arrived when a subsequent `flush` resolves.
    */
   serve(subject: string, queue: string, handler: (message: Message) => Promise<Payload>): BusSubscription;
+  /** A bus in memory counts as its gateway would: it receives the requests, and sends the responses and events. Absent: nothing is counted. */
+  readTraffic?(): BusTraffic;
   /** Resolves when all messages published before have left this process, or were dropped with a lost connection. */
   flush(): Promise<void>;
   close(): Promise<void>;

@@ -1,6 +1,6 @@
 import { type Clock, decodeJson, deepFreeze, encodeJson, errorMessage, groupBy } from '#machinery';
 import { type Logger, silentLogger } from '#telemetry';
-import { type Bus, BusError, type Message, type Payload, type RequestOptions } from './bus';
+import { type Bus, BusError, type BusTraffic, type Message, type Payload, type RequestOptions } from './bus';
 import { withFaults } from './faults';
 import { SubjectTable } from './subjects';
 import { SubscriptionQueue } from './subscription-queue';
@@ -35,6 +35,8 @@ class InProcessBus implements Bus {
   private readonly logger: Logger;
   private readonly travel: (payload: Payload) => Payload;
   private isClosed = false;
+  private published = 0;
+  private requests = 0;
 
   constructor(private readonly options: InProcessBusOptions) {
     this.logger = options.logger ?? silentLogger();
@@ -44,6 +46,7 @@ class InProcessBus implements Bus {
   publish(subject: string, payload: Payload): void {
     const queues = this.subscriptions.find(subject);
     if (queues.length === 0) return;
+    this.published++;
     const message: Message = { subject, payload: deepFreeze(this.travel(payload)) };
     for (const queue of queues) queue.push(message);
   }
@@ -67,6 +70,7 @@ class InProcessBus implements Bus {
     if (this.isClosed) return Promise.reject(new BusError('closed', 'the bus is closed'));
     const servers = this.choose(subject);
     if (servers.length === 0) return Promise.reject(new BusError('no-responders', `nobody serves ${subject}`));
+    this.requests++;
     return new Promise((resolve, reject) => {
       const settle = (): void => {
         timer.cancel();
@@ -101,6 +105,10 @@ class InProcessBus implements Bus {
     const remove = this.isClosed ? () => undefined : this.servers.add(subject, { queue, handler });
     return { close: remove };
   };
+
+  readTraffic(): BusTraffic {
+    return { sent: this.published + this.requests, received: this.requests };
+  }
 
   flush(): Promise<void> {
     return Promise.resolve();

@@ -11,7 +11,7 @@ import {
 import { decodeFrozenJson, encodeJson, errorMessage, scaleTimeout } from '#machinery';
 import { type Logger, silentLogger } from '#telemetry';
 import { BrokerOrder } from './broker-order';
-import { type Bus, BusError, type BusErrorCode, type Payload, type RequestOptions } from './bus';
+import { type Bus, BusError, type BusErrorCode, type BusTraffic, type Payload, type RequestOptions } from './bus';
 import { idleSubject } from './event-message';
 import { type BusIdentity, inboxPrefix, isReplyToSender } from './identity';
 import type * as client from './nats-transport';
@@ -326,6 +326,11 @@ class NatsBus implements Bus {
       },
     };
   };
+
+  readTraffic(): BusTraffic {
+    const { outMsgs: sent, inMsgs: received } = this.connection.stats();
+    return { sent, received, brokerId: this.connection.info?.server_id };
+  }
 
   async flush(): Promise<void> {
     if (!this.isConnected || this.connection.isClosed()) return;

@@ -12,4 +12,7 @@ export {
   processMetricsSubject,
   type ProcessReport,
   processReportSubject,
+  type ProcessSurvey,
 } from './src/process-report';
+export { type ExpectedService, partsPath, type PartsReport, type ProbedReplica } from './src/parts-report';
+export { type ReplicaState, replicaStatePath } from './src/replica-state';

@@ -1,5 +1,6 @@
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
+import { readVersion } from '#process';
 
 // By the package's name, because the sources and `dist` are at different depths.
 const load = createRequire(join(__dirname, 'installation.js'));
@@ -8,7 +9,7 @@ const manifest = load.resolve('nestor/package.json');
 /** The directory of the checkout or the installed package. */
 export const packageRoot = dirname(manifest);
 
-export const { version } = load(manifest) as { readonly version: string };
+export const version = readVersion();
 
 /** Negative if `a` is older than `b`. */
 export function compareVersions(a: string, b: string): number {

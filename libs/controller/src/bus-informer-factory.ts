@@ -25,6 +25,8 @@ export interface InformerDump {
 export interface BusInformerFactory extends InformerFactory {
   /** Names of the informers that have not synced yet. */
   unsynced(): readonly string[];
+  /** The store revision that all synced informers have reached. Undefined if there is none. */
+  revision(): number | undefined;
   /** The contents of every informer, by `plural[.group][?selector]`. Hashes every object, so it is for debugging only. */
   dump(): Readonly<Record<string, InformerDump>>;
 }
@@ -69,6 +71,10 @@ function createFactory(
     },
     temporary: (projections = []) => createFactory({ ...options, projections }, informers, monitor),
     unsynced: () => [...informers].filter(([, informer]) => !informer.hasSynced()).map(([key]) => key),
+    revision() {
+      const synced = [...informers.values()].filter((informer) => informer.hasSynced());
+      return synced.length === 0 ? undefined : Math.min(...synced.map((informer) => informer.revision()));
+    },
     dump: () => Object.fromEntries([...informers].map(([key, informer]) => [key, dumpOf(informer)])),
     async stop() {
       isStopped = true;

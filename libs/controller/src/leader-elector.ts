@@ -17,6 +17,8 @@ export interface LeaderElector {
    * that the store refuses writes that are still in flight. Undefined: this replica has never led, or the elector has no terms.
    */
   fence?(): Fence | undefined;
+  /** Whether this replica leads now. Absent if there is no election. */
+  isLeading?(): boolean;
   /** Whether no other replica could take over, as on a single server. */
   readonly isAlone?: () => boolean;
 }

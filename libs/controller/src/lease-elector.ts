@@ -61,6 +61,7 @@ export function leaseElector(options: LeaseElectorOptions): LeaderElector {
     run: (lead) => elector.run(lead),
     stop: () => elector.stop(),
     fence: () => elector.fence(),
+    isLeading: () => elector.isLeading(),
     isAlone: options.isAlone,
   };
 }
@@ -74,6 +75,8 @@ class LeaseElection {
   private observedAt = 0;
   private term: Fence | undefined;
   private running: Promise<void> | undefined;
+  /** Of the latest term. It aborts when the term ends. */
+  private termSignal: AbortSignal | undefined;
   /** Called before each write of the controller. */
   private onWrite: (() => void) | undefined;
 
@@ -88,6 +91,10 @@ class LeaseElection {
     const compete = (signal: AbortSignal): Promise<void> => this.compete(lead, signal);
     const { signal } = this.stopping;
     return (this.running = this.options.group?.inEachTerm(signal, compete) ?? compete(signal));
+  }
+
+  isLeading(): boolean {
+    return this.termSignal?.aborted === false;
   }
 
   fence(): Fence | undefined {
@@ -119,6 +126,7 @@ class LeaseElection {
   private async leadOnce(lead: Lead, ended: AbortSignal): Promise<void> {
     const term = new AbortController();
     const signal = AbortSignal.any([term.signal, ended]);
+    this.termSignal = signal;
     let isOver = false;
     const leading = lead(signal, Number(this.observed?.metadata?.resourceVersion ?? 0)).finally(() => (isOver = true));
     leading.catch(() => term.abort(new Error('the leader failed')));

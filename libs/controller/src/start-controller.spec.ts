@@ -57,6 +57,22 @@ describe('startController', () => {
     expect(cluster.clock.pending).toBe(0);
   });
 
+  it('counts the objects that wait for a worker', async () => {
+    const cluster = new FakeCluster();
+    for (const name of 'abcdef') cluster.add(namespace(name));
+    const dependencies = cluster.dependencies();
+    let finish = (): void => undefined;
+    const created = new Promise<never>((resolve) => (finish = resolve as () => void));
+    jest.spyOn(dependencies.client, 'create').mockReturnValue(created);
+    const component = await startController({ name: 'copy-controller', module: CopyControllerModule, dependencies });
+    await settle();
+    expect(component.countQueued?.()).toBe(2);
+    finish();
+    await settle();
+    expect(component.countQueued?.()).toBe(0);
+    await component.stop();
+  });
+
   it('leaves no wait for its informers behind in a term that has ended before it began', async () => {
     const dependencies = new FakeCluster().dependencies();
     const waitFor = jest.fn();

@@ -83,7 +83,8 @@ export async function startController(options: ControllerOptions): Promise<Runni
     await context.close();
   };
   const isIdle = (): boolean => parts.every(({ loop }) => loop.isIdle);
-  return { name, isIdle, problems: () => supervisor.problems(), stop: () => (stopped ??= stop()) };
+  const countQueued = (): number => parts.reduce((sum, { loop }) => sum + loop.queued, 0);
+  return { name, isIdle, countQueued, problems: () => supervisor.problems(), stop: () => (stopped ??= stop()) };
 }
 
 async function createContext(
@@ -122,6 +123,10 @@ class ControlLoop {
 
   get isIdle(): boolean {
     return this.queue?.idle ?? true;
+  }
+
+  get queued(): number {
+    return this.queue?.length ?? 0;
   }
 
   /** Runs until the signal aborts and the last call has returned. Each term starts with the keys of all objects, as after a process start. */

@@ -72,6 +72,12 @@ export class ClientFactory {
     return client;
   }
 
+  /** The number of requests of these users that have got a response. */
+  countResponses(users: readonly string[]): number {
+    const own = [...this.responses].filter(([key]) => users.some((user) => key.startsWith(`${user} `)));
+    return own.flatMap(([, counts]) => counts.list()).reduce((sum, { count }) => sum + count, 0);
+  }
+
   /** Adds client-go's `rest_client_requests_total` for the clients of a user agent, or of one of its users. */
   countRequests(registry: Registry, agent: string, user?: string): void {
     const isMeant = (key: string): boolean =>

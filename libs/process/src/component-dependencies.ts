@@ -1,8 +1,10 @@
 import { hostname } from 'node:os';
 import { type Bus } from '#bus';
+import { type ReplicaState } from '#bus/usage';
 import { type ReleaseReference } from '#client';
 import {
   type ActionRecorder,
+  type BusInformerFactory,
   type ControllerDependencies,
   createActionRecorder,
   createEventRecorder,
@@ -14,10 +16,11 @@ import {
 } from '#controller';
 import { getOrCreate } from '#machinery';
 import { type RenewedKeyPair } from '#pki';
-import { type BaseDependencies, type Registry } from '#telemetry';
+import { type BaseDependencies, type Registry, type RunningComponent } from '#telemetry';
 import { type ClientFactory } from './client-factory';
 import { users } from './identities';
 import { type PostgresServer } from './postgres-server';
+import { readVersion } from './version';
 
 /** A certificate for the servers of components. */
 export interface ServingIdentity {
@@ -29,9 +32,11 @@ export interface ServingIdentity {
 
 export interface ComponentDependenciesOptions extends BaseDependencies {
   readonly bus: Bus;
+  /** Set if the gateway uses this `bus` too, so that its counts of messages say nothing about a component. */
+  readonly sharesBus?: boolean;
   readonly clients: ClientFactory;
   /** Shared by all components of the process. */
-  readonly informers: InformerFactory;
+  readonly informers: InformerFactory & Partial<Pick<BusInformerFactory, 'revision'>>;
   /** Absent: components start no servers. */
   readonly serving?: ServingIdentity;
   /** The cluster's own database server, which starts on first use. Absent: services need a DATABASE_URL. */
@@ -59,6 +64,7 @@ export class ComponentDependencies {
   /** By kind of component. Otherwise the events of a hundred node agents in one process would delay requests that pods wait for. */
   private readonly throttles = new Map<string, EventThrottle>();
   private readonly registries = new Map<string, Registry>();
+  private readonly version = readVersion();
 
   constructor(private readonly options: ComponentDependenciesOptions) {}
 
@@ -82,6 +88,24 @@ export class ComponentDependencies {
   /** The metrics of the scheduler, the controllers and the service proxy in this process, by the names of upstream's programs. */
   get metrics(): ReadonlyMap<string, Registry> {
     return this.registries;
+  }
+
+  /**
+   * The state of one component, for the dashboard's page of the control plane.
+   * @param actsAs the component's users. On a shared bus, only their requests count as its messages
+   * @param running the component's running parts
+   */
+  readState(actsAs: readonly string[], running: readonly RunningComponent[] = []): ReplicaState {
+    const { bus, sharesBus, clients, informers, clock } = this.options;
+    const queues = running.flatMap((part) => part.countQueued?.() ?? []);
+    return {
+      ...(sharesBus ? { sent: clients.countResponses(actsAs) } : bus.readTraffic?.()),
+      time: clock.now(),
+      version: this.version,
+      revision: informers.revision?.(),
+      queued: queues.length === 0 ? undefined : queues.reduce((sum, length) => sum + length),
+      problems: running.flatMap((part) => part.problems?.() ?? []),
+    };
   }
 
   /** For a controller whose service account has the same name. */

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { pid } from 'node:process';
 import { type Bus, type BusFailover, type BusIdentity, type BusTls, createNatsBus } from '#bus';
+import { type ReplicaState } from '#bus/usage';
 import { createBusClient, type KnownServers, obtainBusIdentity } from '#client';
 import {
   alwaysLeader,
@@ -20,6 +21,7 @@ import { hostAddresses } from './host-addresses';
 import { type ProcessContext } from './process-context';
 import { ProcessReporter } from './process-reporter';
 import { SettingsError } from './settings';
+import { readVersion } from './version';
 
 type BusProcess = ProcessContext<typeof natsSettings>;
 type Process = ProcessContext<typeof busSettings>;
@@ -105,7 +107,7 @@ export async function connect(
   const clients = new ClientFactory({ bus, clock: process.clock, random: process.random, ...senderOf(who) });
   const found = dependencies(process, bus, clients, { ...who, projections }, alwaysLeader);
   // Other identities are those of nodes, whose agents have servers for their metrics.
-  if (identity === undefined) reportMetrics(process, who, found);
+  if (identity === undefined) reportMetrics(process, who, found, () => found.readState([], process.listAdded()));
   return found;
 }
 
@@ -158,26 +160,35 @@ export async function connectElected(
   const elector = leaseElector({ ...options, lease: { namespace, name }, group });
   const clients = new ClientFactory({ bus, clock, random, fence: () => elector.fence?.(), ...senderOf(who) });
   const found = dependencies(process, bus, clients, { ...who, projections }, () => elector);
-  reportMetrics(process, who, found);
+  reportMetrics(process, who, found, () => ({
+    ...found.readState([], process.listAdded()),
+    isLeading: elector.isLeading?.(),
+  }));
   return found;
 }
 
 /** Connects a component that only reports its metrics. */
 export async function connectReporter(process: Process): Promise<void> {
   const who = await ownIdentity(process);
-  reportMetrics(process, who, { bus: await connectBus(process, who), metrics: new Map() });
+  const bus = await connectBus(process, who);
+  const version = readVersion();
+  const state = (): ReplicaState => ({ ...bus.readTraffic?.(), time: process.clock.now(), version });
+  reportMetrics(process, who, { bus, metrics: new Map() }, state);
 }
 
 function reportMetrics(
   process: Process,
   who: ProcessIdentity,
   { bus, metrics: programs }: Pick<ComponentDependencies, 'bus' | 'metrics'>,
+  state: () => ReplicaState,
 ): void {
   const { name, metrics, clock, logger, settings } = process;
   const job = (): string => [...programs.keys()][0] ?? name;
   const instance = `${hostname()}:${settings.HEALTH_ADDRESS.port || pid}`;
   const user = who.bus?.user ?? processUser(name);
-  process.add(new ProcessReporter({ bus, user, instance, job, metrics: () => renderMetrics(metrics), clock, logger }));
+  process.add(
+    new ProcessReporter({ bus, user, instance, job, state, metrics: () => renderMetrics(metrics), clock, logger }),
+  );
 }
 
 /** Obtains credentials for the bus from a gateway, with the certificate of the process. Without API_SERVERS the result has no credentials. */

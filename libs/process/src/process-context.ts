@@ -25,6 +25,8 @@ export interface ProcessContext<T extends SettingsTable> extends ComponentContex
   readonly settings: Settings<T & typeof processSettings>;
   /** Metrics that are served at `/metrics`. */
   readonly metrics: Registry;
+  /** What this component has registered with `add`. */
+  readonly listAdded: () => readonly RunningComponent[];
   /** Ends the process at once with code 1, after an error from which it cannot recover. Its supervisor may restart it. */
   readonly fail: (error: unknown, message: string) => void;
   /** Adds a check to `/readyz` and `/healthz`. */

@@ -8,6 +8,8 @@ import {
   processMetricsSubject,
   type ProcessReport,
   processReportSubject,
+  type ProcessSurvey,
+  type ReplicaState,
 } from '#bus/usage';
 
 const compress = promisify(gzip);
@@ -19,13 +21,15 @@ export interface ProcessReporterOptions extends Pick<ProcessReport, 'user' | 'in
   readonly bus: Pick<Bus, 'publish' | 'subscribe'>;
   /** Prometheus' text format. */
   readonly metrics: () => Promise<string>;
+  /** Absent: the reporter does not respond to surveys. */
+  readonly state?: () => ReplicaState;
   /** Called for each report. */
   readonly job: () => string;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** Lets the metrics service find a process, and read its metrics without a connection to it. */
+/** Lets the metrics service find a process, and read its metrics without a connection to it. It also responds to the dashboard's surveys. */
 export class ProcessReporter implements RunningComponent {
   readonly name = 'metrics reporter';
   private readonly requests: BusSubscription;
@@ -34,7 +38,8 @@ export class ProcessReporter implements RunningComponent {
   constructor(private readonly options: ProcessReporterOptions) {
     const { bus, clock } = options;
     this.requests = bus.subscribe(processMetricsSubject, async ({ payload }) => {
-      const { user, instance } = payload as Partial<ProcessMetricsRequest>;
+      const { user, instance, isSurvey } = payload as Partial<ProcessMetricsRequest & ProcessSurvey>;
+      if (isSurvey && options.state !== undefined) this.send({ state: options.state() });
       if (user === options.user && instance === options.instance) await this.sendMetrics();
     });
     this.timer = clock.setTimer(firstMs, () => this.announce());
@@ -60,7 +65,7 @@ export class ProcessReporter implements RunningComponent {
     }
   }
 
-  private send(more: Pick<ProcessReport, 'metrics'>): void {
+  private send(more: Pick<ProcessReport, 'metrics' | 'state'>): void {
     const { bus, user, instance, job, logger } = this.options;
     const report: ProcessReport = { user, instance, job: job(), ...more };
     try {

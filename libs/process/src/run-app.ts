@@ -168,6 +168,7 @@ class Life {
     const isAlone = this.apps.length === 1;
     const metrics = isAlone ? this.metrics : new Registry();
     if (!isAlone) this.pages.set(`/metrics/${name}`, () => renderMetrics(metrics));
+    const added: RunningComponent[] = [];
     return {
       name,
       readsAs: readerOf(component),
@@ -180,9 +181,11 @@ class Life {
       succession: host.succession,
       add: (running) => {
         this.components.push(running);
+        added.push(running);
         signal.throwIfAborted();
         return running;
       },
+      listAdded: () => added,
       fail: (error, message) => this.fatal(error, message),
       ready: (check, run) =>
         this.checks.push({ name: isAlone ? check : `${name}-${check}`, check: run, on: ['readyz', 'healthz'] }),

@@ -20,6 +20,8 @@ export interface RunningComponent {
   readonly stopMs?: number;
   /** Whether the component will do nothing until time passes or it gets new work. Absent if the component does not know. */
   isIdle?(): boolean;
+  /** The number of objects that wait for work now. Absent if the component has no queue. */
+  countQueued?(): number;
   /** What keeps the component from doing its work now, for `/readyz` and `nestor status`. Empty or absent if nothing does. */
   problems?(): readonly string[];
 }

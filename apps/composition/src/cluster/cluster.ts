@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { type Bus, createInProcessBus, createNatsBus } from '#bus';
+import { type ProbedReplica } from '#bus/usage';
 import { checkedPlan, type ClusterPki, type NetworkPlan, type OpenedStore, publisherThrough } from '#cluster';
 import { alwaysLeader, type BusInformerFactory, createInformerFactory } from '#controller';
 import { componentRef, createProblem, type Problem, quote } from '#diagnosis';
@@ -75,6 +76,7 @@ class Composition {
   private readonly notes: string[] = [];
   private pki: ClusterPki | undefined;
   private clients: ClientFactory | undefined;
+  private components: ComponentDependencies | undefined;
 
   constructor(
     private readonly options: ClusterOptions,
@@ -150,6 +152,7 @@ class Composition {
     progress('starting controllers');
     const { clients, informers, components } = this.connect(pki, bus);
     this.clients = clients;
+    this.components = components;
     // The addresses of such nodes are of no use to the clients of a load balancer.
     const isUnreachable = hasRealPods && (host.networkError !== undefined || relay !== undefined);
     await Promise.all([this.startControllers(components, isUnreachable), runtime.prepare()]);
@@ -267,7 +270,12 @@ class Composition {
     const storeSettings = launcher.settingsOf(store, { STORE_DATA_DIR: state.root, STORE_ENDS_QUOTA_ALARM: true });
     const stored = await launcher.start(store, { open }, storeSettings);
     const brokers = config.options.bus === undefined ? [] : [config.options.bus];
-    const parts = { storeMembers, brokers, listOwnProblems: () => this.listOwnProblems() };
+    const parts = {
+      storeMembers,
+      brokers,
+      listOwnProblems: () => this.listOwnProblems(),
+      listOwnServices: () => this.listOwnServices(),
+    };
     const settings = launcher.settingsOf(gateway, {
       ...gatewaySettings(pki, host, relayed?.port ?? config.options.port),
       GATEWAY_WORKERS: 'auto',
@@ -298,6 +306,13 @@ class Composition {
     return [...failures, ...refusals];
   }
 
+  /** The gateway finds the state of the store, the node agents and itself, which have no users of their own on the bus. */
+  private listOwnServices(): ProbedReplica[] {
+    return [...this.launcher.running].flatMap(([{ name, actsAs }, running]) =>
+      actsAs === undefined ? [] : { name, state: this.components?.readState(actsAs, running) },
+    );
+  }
+
   /** Creates what all components share. */
   private connect(
     pki: ClusterPki,
@@ -311,6 +326,7 @@ class Composition {
     const components = new ComponentDependencies({
       publishPort: this.options.relay && publisherThrough(this.options.relay),
       bus,
+      sharesBus: true,
       clients,
       informers,
       clock,

@@ -12,6 +12,8 @@ import { type Values } from './wiring';
 
 /** Starts components in this process from their declarations. */
 export class Launcher {
+  /** The running parts of each component that has started. */
+  readonly running = new Map<Declaration, readonly RunningComponent[]>();
   private supplied: Values = {};
 
   constructor(
@@ -39,6 +41,13 @@ export class Launcher {
     dependencies: Dependencies,
     settings: Settings<T> = this.settingsOf(component),
   ): Promise<Running> {
-    return this.context.add(await component.create(settings, dependencies, this.context));
+    const parts: RunningComponent[] = [];
+    const add: ComponentContext['add'] = (part) => {
+      parts.push(part);
+      return this.context.add(part);
+    };
+    const running = add(await component.create(settings, dependencies, { ...this.context, add }));
+    this.running.set(component, parts);
+    return running;
   }
 }

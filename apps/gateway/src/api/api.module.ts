@@ -2,6 +2,7 @@ import { Module } from '@nestjs/common';
 import { AdmissionModule } from '../admission/admission.module';
 import { AuthModule } from '../auth/auth.module';
 import { AggregationModule } from '../extensions/aggregation/aggregation.module';
+import { PartsReader } from '../extensions/problems/parts-reader';
 import { ProblemFinder } from '../extensions/problems/problem-finder';
 import { ProxyModule } from '../extensions/proxy/proxy.module';
 import { Writer } from '../storage/registry/writer';
@@ -32,6 +33,7 @@ import { WithoutUpgradeHandler } from './subresources/without-upgrade';
     EvictionHandler,
     LogHandler,
     MemberReads,
+    PartsReader,
     Patcher,
     PathHandler,
     ProblemFinder,

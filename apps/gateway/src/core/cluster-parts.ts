@@ -1,7 +1,8 @@
+import { type ProbedReplica } from '#bus/usage';
 import { type Problem } from '#diagnosis';
 import { type ConnectTls } from '#store';
 
-/** What a gateway knows about the other parts of its cluster, so that it notices when one is missing. It is not used on servers. */
+/** What a gateway knows about the other parts of its cluster, so that it notices when one is missing. On servers, the supervisors find the problems instead. */
 export interface ClusterParts {
   /** The members of a store in other processes. Called for each check, since certificates are renewed. */
   readonly storeMembers?: () => {
@@ -20,4 +21,6 @@ export interface ClusterParts {
   readonly isCompose?: boolean;
   /** The problems of the components in this process. */
   readonly listOwnProblems?: () => readonly Problem[];
+  /** Set if all services run in this process. */
+  readonly listOwnServices?: () => readonly ProbedReplica[];
 }

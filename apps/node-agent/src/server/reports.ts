@@ -1,5 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type Pod } from '#api';
+import { type ReplicaState } from '#bus/usage';
 import { type ContainerRuntime } from '#runtime';
 import { type Logger, Registry, renderMetrics } from '#telemetry';
 import { type NodeConfig } from '../config';
@@ -11,7 +12,7 @@ import { type Measurement, resourceMetrics, resourceScrapeError } from '../metri
 import { NodePods } from '../node/node-pods';
 import { type PodObject } from '../pod-model/pod-containers';
 import { ProbeManager } from '../probes/probe-manager';
-import { CONFIG, LOGGER, REGISTRY, RUNTIME } from '../tokens';
+import { CONFIG, LOGGER, READ_STATE, REGISTRY, RUNTIME } from '../tokens';
 
 interface Report {
   readonly type: string;
@@ -26,6 +27,7 @@ export class Reports {
     @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
     @Inject(REGISTRY) private readonly registry: Registry,
     @Inject(LOGGER) private readonly logger: Logger,
+    @Inject(READ_STATE) private readonly readState: () => ReplicaState,
     private readonly nodePods: NodePods,
     private readonly probes: ProbeManager,
     private readonly nodeMetrics: NodeMetrics,
@@ -34,6 +36,10 @@ export class Reports {
 
   health(): Report {
     return { type: 'text/plain; charset=utf-8', body: 'ok' };
+  }
+
+  replicaState(): Report {
+    return json(this.readState());
   }
 
   /** Some settings, with their names in a KubeletConfiguration. */

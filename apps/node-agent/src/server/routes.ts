@@ -1,12 +1,14 @@
 import { type ServerResponse } from 'node:http';
 import { type WebSocket } from 'ws';
+import { replicaStatePath } from '#bus/usage';
 import { HttpFailure } from './http-failure';
 
 const container = '/:namespace/:pod/:container';
 
-/** The kubelet's paths, and `podTunnel`, through which the gateway's proxy connects to pods. */
+/** The kubelet's paths; `podTunnel`, through which the gateway's proxy connects to pods; and `replicaState`, for the dashboard. */
 const routes = {
   health: ['/healthz', '/healthz/ping', '/healthz/log', '/healthz/syncloop'],
+  replicaState: [replicaStatePath],
   configuration: ['/configz'],
   pods: ['/pods', '/pods/'],
   runningPods: ['/runningpods', '/runningpods/'],

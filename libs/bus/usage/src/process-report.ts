@@ -1,4 +1,5 @@
 import { base32 } from '#bus';
+import { type ReplicaState } from './replica-state';
 
 /** Says that a process has metrics. Every process of a component sends one every 15 s, and one with the metrics when they are asked for. */
 export interface ProcessReport {
@@ -10,12 +11,19 @@ export interface ProcessReport {
   readonly instance: string;
   /** Prometheus' text format, compressed with gzip, in base64. */
   readonly metrics?: string;
+  /** Set in the response to a `ProcessSurvey`. */
+  readonly state?: ReplicaState;
 }
 
 /** Asks a process for its metrics. Its next report has them. */
 export interface ProcessMetricsRequest {
   readonly user: string;
   readonly instance: string;
+}
+
+/** Asks all processes for their state. Like a `ProcessMetricsRequest`, it is published on `processMetricsSubject`. */
+export interface ProcessSurvey {
+  readonly isSurvey: true;
 }
 
 export const processMetricsSubject = 'nestor.process-metrics';

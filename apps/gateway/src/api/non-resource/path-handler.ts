@@ -12,6 +12,8 @@ import { type PathRoute } from '../../core/request/path-route';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { CLOCK, CONFIG, STORE } from '../../core/tokens';
 import { Aggregator } from '../../extensions/aggregation/aggregator';
+import { PartsReader } from '../../extensions/problems/parts-reader';
+import { partsRoute } from '../../extensions/problems/parts-route';
 import { ProblemFinder } from '../../extensions/problems/problem-finder';
 import { problemsRoute } from '../../extensions/problems/problems-route';
 import { DashboardProxy } from '../../extensions/proxy/dashboard-proxy';
@@ -41,6 +43,7 @@ export class PathHandler {
     dashboard: DashboardProxy,
     problems: ProblemFinder,
     subscribers: SubscriberApi,
+    parts: PartsReader,
     @Inject(AUTHORIZER) authorizer: Authorizer,
     @Inject(CONFIG) config: GatewayConfig,
     @Inject(STORE) store: KeyValueStore,
@@ -71,6 +74,7 @@ export class PathHandler {
       changesRoute(changes),
       dashboard.route,
       problemsRoute(problems, authorizer, clock),
+      partsRoute(parts, authorizer),
       ...(bus === undefined
         ? []
         : [busCredentialsRoute({ ...bus, groupsOf, authorizer, table, roles: config.roles, clock })]),

@@ -1,5 +1,6 @@
 import { Injectable } from '@nestjs/common';
 import { busCredentialsPath, busObjectsPath, busReplayPath } from '#bus';
+import { partsPath, replicaStatePath } from '#bus/usage';
 import { problemsPath } from '#diagnosis';
 import { type Attributes, type Authorizer, type Verdict } from './attributes';
 import { NodeAuthorizer } from './node/node-authorizer';
@@ -7,7 +8,14 @@ import { RbacAuthorizer } from './rbac-authorizer';
 import { TeamAuthorizer } from './team-authorizer';
 
 /** Everybody may call these paths, since their handlers check the user. */
-const selfCheckingPaths = [busCredentialsPath, busObjectsPath, busReplayPath, problemsPath];
+const selfCheckingPaths = [
+  busCredentialsPath,
+  busObjectsPath,
+  busReplayPath,
+  problemsPath,
+  partsPath,
+  replicaStatePath,
+];
 
 /**
  * Asks the authorizers in order; the first that allows decides. A denial has the reasons of all of them, as upstream's

@@ -1,11 +1,11 @@
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { componentRef, createProblem, findNodeProblems, type Problem, quote } from '#diagnosis';
-import { errorMessage, ignoring } from '#machinery';
+import { errorMessage } from '#machinery';
 import { type KeyValueStore, type LocalStore } from '#store';
 import { type ClusterParts } from '../../core/cluster-parts';
 import { probeBroker, probeGateway, probeStoreMember } from './probes';
-import { findSilentComponents } from './silent-components';
+import { findSilentComponents, type SignsOfLife } from './silent-components';
 
 export interface CheckContext {
   readonly parts: ClusterParts;
@@ -20,8 +20,11 @@ export interface CheckContext {
 export async function checkParts(context: CheckContext): Promise<Problem[]> {
   const { parts } = context;
   const { endpoints = [], tls } = parts.storeMembers?.() ?? {};
-  const storeErrors = (context.store.administration?.alarms() ?? []).map(({ type }) => `alarm:${type.toUpperCase()}`);
-  const probeMember = async (url: URL): Promise<void> => void storeErrors.push(...(await probeStoreMember(url, tls)));
+  const storeErrors = listOwnAlarms(context);
+  const probeMember = async (url: URL): Promise<void> => {
+    const { errors = [] } = await probeStoreMember(url, tls);
+    storeErrors.push(...errors);
+  };
   const majority = Math.floor(endpoints.length / 2) + 1;
   const ofReplicas = await Promise.all([
     checkReplicas(parts, 'store-member-down', endpoints, majority, probeMember),
@@ -47,9 +50,9 @@ async function checkReplicas(
   id: 'store-member-down' | 'broker-down' | 'gateway-down',
   addresses: readonly string[],
   needed: number,
-  probe: (url: URL) => Promise<void>,
+  probe: (url: URL) => Promise<unknown>,
 ): Promise<Problem[]> {
-  const urls = addresses.map((address) => new URL(address.includes('://') ? address : `tcp://${address}`));
+  const urls = addresses.map(parseAddress);
   const failures = await Promise.all(urls.map((url) => probe(url).then(() => undefined, errorMessage)));
   const responding = failures.filter((failure) => failure === undefined).length;
   return urls.flatMap(({ host, hostname }, index) => {
@@ -65,21 +68,39 @@ async function checkReplicas(
   });
 }
 
+/** The alarms of a store in this process, as a member reports them. */
+export function listOwnAlarms({ store }: CheckContext): string[] {
+  return (store.administration?.alarms() ?? []).map(({ type }) => `alarm:${type.toUpperCase()}`);
+}
+
+/** @param address a URL, or `host:port` */
+export function parseAddress(address: string): URL {
+  return new URL(address.includes('://') ? address : `tcp://${address}`);
+}
+
 async function checkObjects(context: CheckContext): Promise<Problem[]> {
   const { items: nodes } = await context.client.list(resources.nodes);
   return [...(await checkComponents(context)), ...findNodeProblems(nodes, context.now())];
 }
 
-async function checkComponents({ parts, client, uptimeMs, now }: CheckContext): Promise<Problem[]> {
-  if (parts.controllers === undefined) return [];
-  const namespace = 'kube-system';
-  const [leases, slices, dnsService] = await Promise.all([
-    client.list(resources.leases, { namespace }),
-    client.list(resources.endpointSlices, { namespace }),
-    ignoring(client.get(resources.services, { namespace, name: 'kube-dns' }), 'NotFound'),
+/** @param resourceVersion `0` reads the watch cache without asking the store */
+export async function readSignsOfLife(
+  { client, uptimeMs, now }: CheckContext,
+  resourceVersion?: '0',
+): Promise<SignsOfLife> {
+  const options = { namespace: 'kube-system', resourceVersion };
+  const [leases, slices, services] = await Promise.all([
+    client.list(resources.leases, options),
+    client.list(resources.endpointSlices, options),
+    client.list(resources.services, { ...options, fieldSelector: 'metadata.name=kube-dns' }),
   ]);
-  const signs = { leases: leases.items, slices: slices.items, hasDnsService: dnsService !== undefined };
-  return findSilentComponents(parts.controllers, { ...signs, uptimeMs, now: now() }).map(({ name, reason, since }) => {
+  return { leases: leases.items, slices: slices.items, hasDnsService: services.items.length > 0, uptimeMs, now: now() };
+}
+
+async function checkComponents(context: CheckContext): Promise<Problem[]> {
+  const { parts } = context;
+  if (parts.controllers === undefined) return [];
+  return findSilentComponents(parts.controllers, await readSignsOfLife(context)).map(({ name, reason, since }) => {
     const service = parts.isCompose ? name : undefined;
     return createProblem(
       'component-down',

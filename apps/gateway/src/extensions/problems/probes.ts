@@ -2,13 +2,13 @@ import { type LookupAddress } from 'node:dns';
 import { lookup, Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
 import { connect, type LookupFunction } from 'node:net';
-import { sendRequest } from '#http';
+import { type HttpResponse, sendRequest } from '#http';
 import { getOrCreate, scaleTimeout, tryParseJson } from '#machinery';
 import { type ConnectTls } from '#store';
 
 // Each probe needs a response from the process itself. The kernel accepts connections also for a process that hangs.
 
-const RESPONSE_MS = scaleTimeout(4_000);
+export const RESPONSE_MS = scaleTimeout(4_000);
 const DNS_MS = 1_000;
 const NATS_PORT = 4222;
 
@@ -35,13 +35,14 @@ const lookUpPromptly: LookupFunction = (host, { all }, done) => {
   );
 };
 
-/** Rejects unless the NATS server sends its greeting, which comes before TLS. */
-export async function probeBroker({ hostname, port }: URL): Promise<void> {
+/** Rejects unless the NATS server sends its greeting, which comes before TLS. @returns some fields of the greeting */
+export async function probeBroker({ hostname, port }: URL): Promise<{ server_id?: string; version?: string }> {
   const socket = connect({ host: hostname, port: Number(port) || NATS_PORT, lookup: lookUpPromptly });
   const timer = setTimeout(() => socket.destroy(new Error(`timed out after ${RESPONSE_MS / 1000} s`)), RESPONSE_MS);
   socket.once('end', () => socket.destroy(new Error('it has closed the connection')));
   try {
-    await once(socket, 'data');
+    const [greeting] = (await once(socket, 'data')) as [Buffer];
+    return (tryParseJson(String(greeting).replace(/^INFO /, '')) as object | undefined) ?? {};
   } finally {
     clearTimeout(timer);
     socket.destroy();
@@ -49,18 +50,24 @@ export async function probeBroker({ hostname, port }: URL): Promise<void> {
 }
 
 /** Rejects unless the gateway responds. */
-export async function probeGateway(url: URL, tls: ConnectTls | undefined): Promise<void> {
-  await sendRequest(new URL('/livez', url), requestOptions(tls));
+export function probeGateway(url: URL, tls: ConnectTls | undefined, path = '/livez'): Promise<HttpResponse> {
+  return sendRequest(new URL(path, url), requestOptions(tls));
 }
 
-/**
- * Asks a member of the store, or of etcd, for its status. Rejects if it does not respond.
- * @returns the errors and alarms that it reports
- */
-export async function probeStoreMember(url: URL, tls: ConnectTls | undefined): Promise<readonly string[]> {
+/** Some fields of etcd's `StatusResponse`. Its JSON gateway writes 64-bit numbers as strings. */
+interface MemberStatus {
+  readonly header?: { readonly member_id?: string; readonly revision?: string };
+  readonly leader?: string;
+  readonly version?: string;
+  /** Includes the alarms. */
+  readonly errors?: readonly string[];
+}
+
+/** Asks a member of the store, or of etcd, for its status. Rejects if it does not respond. */
+export async function probeStoreMember(url: URL, tls: ConnectTls | undefined): Promise<MemberStatus> {
   const address = `${url.protocol === 'https:' ? 'https' : 'http'}://${url.host}/v3/maintenance/status`;
   const { text } = await sendRequest(address, { ...requestOptions(tls), method: 'POST', body: '{}' });
-  return (tryParseJson(text) as { errors?: string[] } | undefined)?.errors ?? [];
+  return (tryParseJson(text) as MemberStatus | undefined) ?? {};
 }
 
 function requestOptions(tls: ConnectTls | undefined): Parameters<typeof sendRequest>[1] {

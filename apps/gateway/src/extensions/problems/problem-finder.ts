@@ -36,7 +36,7 @@ export class ProblemFinder {
     const { config, parts, client, store, clock, servers } = this;
     if (servers !== undefined) return servers.readProblems();
     // Only the gateway that has started the workers can reach the other parts.
-    if (config.shared?.findProblems !== undefined) return config.shared.findProblems();
+    if (config.shared?.askParent !== undefined) return config.shared.askParent('problems');
     const { checkParts } = await import('./check-parts.js');
     return checkParts({ parts, client, store, uptimeMs: clock.monotonic() - this.startedAt, now: () => clock.now() });
   }

@@ -1,4 +1,5 @@
 import { type ClusterProblems, isOutage, type Problem, problemsPath } from '#diagnosis';
+import { type UserInfo } from '#kinds';
 import { type Clock, forbidden, genericServerResponse, SharedRead } from '#machinery';
 import { type Authorizer, resourceAttributes } from '../../auth/authz/attributes';
 import { jsonResult } from '../../core/request/api-result';
@@ -18,22 +19,30 @@ export function problemsRoute(finder: ProblemFinder, authorizer: Authorizer, clo
   return async ({ path, method, user, query }) => {
     if (path !== problemsPath) return undefined;
     if (method !== 'GET') throw genericServerResponse(405);
-    const mayList = (group: string, resource: string, namespace?: string): boolean =>
-      authorizer.authorize(resourceAttributes(user, { verb: 'list', group, resource, namespace })).allowed;
-    if (mayList('', 'nodes') || mayList('servers.nestor.dev', 'servers'))
+    const mayListPods = (namespace: string): boolean => mayList(authorizer, user, '', 'pods', namespace);
+    if (maySeeCluster(authorizer, user))
       return jsonResult(200, { problems: await finder.find() } satisfies ClusterProblems);
     const named = (query.get('namespaces') ?? '').split(',').slice(0, MAX_NAMESPACES);
-    if (!named.some((namespace) => mayList('', 'pods', namespace)))
+    if (!named.some(mayListPods))
       throw forbidden(
         { group: '', resource: '' },
         '',
         `User "${user.name}" may list neither nodes nor the pods of a namespace in the query`,
       );
     const all = await forMembers.get();
-    const own = all.filter(({ object }) => object.namespace && mayList('', 'pods', object.namespace));
+    const own = all.filter(({ object }) => object.namespace && mayListPods(object.namespace));
     const problems = [...all.filter(isOutage).map(withoutDetails), ...own];
     return jsonResult(200, { problems, isPartial: true } satisfies ClusterProblems);
   };
+}
+
+/** Whether the user may list nodes or servers, which a member of a team may not. */
+export function maySeeCluster(authorizer: Authorizer, user: UserInfo): boolean {
+  return mayList(authorizer, user, '', 'nodes') || mayList(authorizer, user, 'servers.nestor.dev', 'servers');
+}
+
+function mayList(authorizer: Authorizer, user: UserInfo, group: string, resource: string, namespace?: string): boolean {
+  return authorizer.authorize(resourceAttributes(user, { verb: 'list', group, resource, namespace })).allowed;
 }
 
 /** Errors may quote the objects of other namespaces, and only administrators can take the steps. */

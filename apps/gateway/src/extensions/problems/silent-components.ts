@@ -61,6 +61,20 @@ export function findSilentComponents(
   return silent;
 }
 
+/** The components that should run: the controllers of this kind of cluster, optional ones that hold their Lease, and DNS. */
+export function listExpectedComponents(
+  controllers: NonNullable<ClusterParts['controllers']>,
+  { leases, hasDnsService }: SignsOfLife,
+): NonNullable<ClusterParts['controllers']> {
+  const findLease = (name: string) => leases.find(({ metadata }) => metadata?.name === name);
+  const isFederation = findLease('federation') !== undefined;
+  const expected = controllers.filter(({ name, isOptional }) => {
+    const lease = findLease(name);
+    return isOptional ? Boolean(lease?.spec?.holderIdentity) : lease !== undefined || !isFederation;
+  });
+  return hasDnsService ? [...expected, { name: 'dns', isOptional: false }] : expected;
+}
+
 /** Undefined while the Lease is valid, and if there is none. */
 function findExpiry(lease: DeepReadonly<Lease> | undefined, now: number): Omit<SilentComponent, 'name'> | undefined {
   const { renewTime, leaseDurationSeconds = 0, holderIdentity } = lease?.spec ?? {};

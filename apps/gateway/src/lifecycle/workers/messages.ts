@@ -1,12 +1,13 @@
 import { type Channel } from '#store/channel';
 import { type Registry } from '#telemetry';
+import { type ParentFindings } from '../../config';
 import { type Credentials, type PlainConfig } from './plain-config';
 
 /** The metrics of a registry as plain data. */
 export type PlainMetrics = Awaited<ReturnType<Registry['getMetricsAsJSON']>>;
 
-/** What a worker asks its parent for: the metrics of all processes as text, or the problems of the cluster as JSON. */
-export type Question = 'metrics' | 'problems';
+/** What a worker asks its parent for: the metrics of all processes as text, or one of its findings as JSON. */
+export type Question = 'metrics' | keyof ParentFindings;
 
 /** From the gateway that listens to a worker. A connection is sent with the message `connection`. */
 export type ToWorker =

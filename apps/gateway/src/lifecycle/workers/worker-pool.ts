@@ -4,16 +4,17 @@ import { join } from 'node:path';
 import { type EventLoopUtilization, performance } from 'node:perf_hooks';
 import { AggregatorRegistry, Gauge, Registry } from 'prom-client';
 import { type Clock, type Timer } from '#machinery';
-import { type Problem } from '#diagnosis';
 import { SettingsError } from '#process';
 import { type KeyValueStore } from '#store';
 import { type Logger, processMetrics, renderMetrics } from '#telemetry';
-import { type GatewayConfig, type OpenConnections, type SharedServing } from '../../config';
+import { type GatewayConfig, type ParentFindings, type OpenConnections, type SharedServing } from '../../config';
 import { Demand } from './demand';
 import { type Question } from './messages';
 import { credentialsOf, toPlainConfig } from './plain-config';
 import { SharedPort } from './shared-port';
 import { Worker } from './worker';
+
+type Finders = { readonly [Topic in keyof ParentFindings]: () => Promise<ParentFindings[Topic]> };
 
 /** Certificates are renewed days before they expire. */
 const renewalMs = 600_000;
@@ -53,7 +54,8 @@ class WorkerPool implements SharedServing {
   private readonly timers: { cancel(): void }[] = [];
   /** Metrics of the gateway in this process. */
   private own = new Registry();
-  private findOwnProblems = (): Promise<readonly Problem[]> => Promise.resolve([]);
+  /** Set before the first worker starts. */
+  private finders: Finders | undefined;
   private connections: OpenConnections | undefined;
   private readonly poolMetrics = new Registry();
 
@@ -84,10 +86,10 @@ class WorkerPool implements SharedServing {
   }
 
   /** `port` is where the gateway listens, and `own` has the metrics of the gateway in this process. */
-  start(port: number, own: Registry, findOwnProblems: () => Promise<readonly Problem[]>): void {
+  start(port: number, own: Registry, finders: Finders): void {
     const { workers } = this.config;
     this.own = own;
-    this.findOwnProblems = findOwnProblems;
+    this.finders = finders;
     if (workers === 'auto') this.followDemand(port);
     else for (let count = 0; count < (workers ?? 0); count++) this.addWorker(port);
     this.repeat(renewalMs, () => {
@@ -113,7 +115,7 @@ class WorkerPool implements SharedServing {
   }
 
   private async answer(question: Question): Promise<string> {
-    return question === 'metrics' ? this.renderMetrics() : JSON.stringify(await this.findOwnProblems());
+    return question === 'metrics' ? this.renderMetrics() : JSON.stringify(await this.finders?.[question]());
   }
 
   async stop(): Promise<void> {
