@@ -25,13 +25,17 @@ export interface DashboardConfig {
   /** The listener for the ingress. `pem` has its key, its certificate and the CA of its clients. */
   readonly ingress?: { readonly host: string; readonly port: number; readonly pem: string };
   readonly clusterName: string;
+  /** Whether the cluster was created with `nestor server init`. */
+  readonly hasServers: boolean;
+  /** False if browsers reach only the dashboard's own port. */
+  readonly forwardsPorts: boolean;
   /** URLs of gateways. */
   readonly apiServers: readonly string[];
   /** CA of the gateways' certificates. */
   readonly caPem: string;
   readonly database: PostgresServer;
-  /** Node agents publish their usage there. */
-  readonly bus: Pick<Bus, 'subscribe'>;
+  /** Node agents publish their usage there, and services respond to surveys. */
+  readonly bus: Pick<Bus, 'publish' | 'subscribe'>;
   /** Absent: users of an OpenID Connect issuer cannot sign in. */
   readonly oidc?: {
     readonly issuerUrl: string;
@@ -74,6 +78,8 @@ export function dashboardConfig(values: Values, dependencies: ComponentDependenc
     sessionSecret: serving.keyPair.keyPem,
     ...(PUBLIC_URL === undefined ? {} : { publicUrl: PUBLIC_URL }),
     clusterName: CLUSTER_NAME,
+    hasServers: values.RUNS_ON_SERVER,
+    forwardsPorts: PUBLIC_URL === undefined && !values.RUNS_IN_COMPOSE,
     apiServers: API_SERVERS,
     caPem: serving.caPem,
     database,

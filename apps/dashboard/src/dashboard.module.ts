@@ -2,6 +2,7 @@ import { Module } from '@nestjs/common';
 import { CausesModule } from './causes/causes.module';
 import { ClusterModule } from './cluster/cluster.module';
 import { ComposeModule } from './compose/compose.module';
+import { ControlPlaneModule } from './control-plane/control-plane.module';
 import { DatabaseModule } from './database/database.module';
 import { HistoryModule } from './history/history.module';
 import { NamespacesModule } from './namespaces/namespaces.module';
@@ -19,6 +20,7 @@ import { TimelineModule } from './timeline/timeline.module';
     ProxyModule,
     CausesModule,
     ComposeModule,
+    ControlPlaneModule,
     HistoryModule,
     NamespacesModule,
     PortForwardsModule,

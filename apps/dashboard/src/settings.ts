@@ -26,6 +26,18 @@ export const settings = {
     help: 'key, certificate and client CA of PROXY_LISTEN_ADDRESS',
   },
   CLUSTER_NAME: { kind: 'string', default: 'nestor', help: 'name of the cluster on the page' },
+  RUNS_ON_SERVER: {
+    kind: 'bool',
+    default: 'false',
+    isWiring: true,
+    help: 'whether the cluster has servers, so that the page offers their backups and volumes',
+  },
+  RUNS_IN_COMPOSE: {
+    kind: 'bool',
+    default: 'false',
+    isWiring: true,
+    help: 'whether this is a service of docker-compose.yml, which publishes one port, so that the page offers no port forwarding',
+  },
   ...oidcSettings,
   OIDC_CLIENT_SECRET_FILE: {
     kind: 'file',

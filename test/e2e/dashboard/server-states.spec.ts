@@ -1,5 +1,5 @@
 /** @needs chromium postgres */
-import { type Page } from 'playwright-core';
+import { type BrowserContextOptions, type Page } from 'playwright-core';
 import {
   claimDataRef,
   claimRef,
@@ -105,7 +105,7 @@ describe('the states of servers in the dashboard', () => {
   let page: Page;
   beforeAll(async () => {
     lab = await DashboardLab.start();
-    page = await lab.open('/kinds', { viewport: { width: 1280, height: 800 } });
+    page = await openWithServers({ viewport: { width: 1280, height: 800 } });
   });
   afterAll(() => lab.stop());
   afterEach(async () => {
@@ -114,6 +114,17 @@ describe('the states of servers in the dashboard', () => {
     expect(lab.problems.splice(0)).toEqual([]);
   });
 
+  /** The page learns from its session that the cluster has servers. */
+  async function openWithServers(options: BrowserContextOptions): Promise<Page> {
+    const opened = await lab.open('/', options);
+    const session = await opened.evaluate<object>(`fetch('/api/session').then((response) => response.json())`);
+    await opened
+      .context()
+      .route('**/api/session', (route) => route.fulfill({ json: { ...session, hasServers: true } }));
+    await opened.goto(`${lab.url}/kinds`);
+    await opened.getByRole('link', { name: /^(Backups|备份)$/ }).waitFor();
+    return opened;
+  }
   async function serve(lists: Record<string, object>, status = 200, target = page): Promise<void> {
     for (const [name, json] of Object.entries(lists))
       await target.route(new RegExp(`servers.nestor.dev/.*/${name}$`), (route) => route.fulfill({ status, json }));
@@ -128,10 +139,33 @@ describe('the states of servers in the dashboard', () => {
   const verdicts = (tone: string) => page.locator(`.safety .status.${tone}`).allTextContents();
   const button = (name: string) => page.getByRole('button', { name, exact: true }).last();
 
-  it('explains that a cluster of nestor up has no backups', async () => {
-    await lab.navigate(page, '/backups');
-    await page.getByText('needs a cluster that was created with nestor server init').waitFor();
-    expect(await button('Take a backup').count()).toBe(0);
+  it('offers nothing of servers on a cluster of nestor up, and explains that at their addresses', async () => {
+    const own = await lab.open('/kinds');
+    await report([...problems, createProblem('component-down', componentRef('scheduler'), {})], own);
+    await lab.navigate(own, '/');
+    await own.locator('.cause a[href="/control-plane"]').first().waitFor();
+    const offers = 'a[href^="/servers"], a[href^="/backups"], a[href^="/volumes"], .safety, .cause .button.danger';
+    expect(await own.locator(offers).allTextContents()).toEqual([]);
+    await lab.navigate(own, '/backups');
+    await own.getByText('needs a cluster that was created with nestor server init').waitFor();
+    expect(await own.getByRole('button', { name: 'Take a backup' }).count()).toBe(0);
+    await own.context().close();
+  });
+
+  it('draws the control plane of nestor up as one process, and asks only while the tab is visible', async () => {
+    await page.getByRole('link', { name: 'Control plane' }).click();
+    await page.getByText(/^All \d+ services work$/).waitFor();
+    await page.getByRole('region', { name: 'Bus' }).getByText('In memory').waitFor();
+    for (const name of ['scheduler', 'deployment-controller'])
+      await page
+        .getByRole('article', { name })
+        .getByText(/^Queue0Lag\d+Msg\/s\d/)
+        .waitFor();
+    expect(await violations(page)).toEqual([]);
+    await page.waitForResponse('**/api/control-plane');
+    await page.evaluate(`Object.defineProperty(document, 'hidden', { value: true, configurable: true })`);
+    await expect(page.waitForRequest('**/api/control-plane', { timeout: 3_000 })).rejects.toThrow('Timeout');
+    await page.evaluate(`delete document.hidden`);
   });
 
   it('says what is unsafe, and shows nothing green once the servers stop responding', async () => {
@@ -155,7 +189,7 @@ describe('the states of servers in the dashboard', () => {
   ])(
     'shows problems without raw text, and takes their steps, in the language %s',
     async (locale, promote, giveUp, adopt) => {
-      const own = await lab.open('/kinds', { locale, viewport: { width: 1280, height: 1500 } });
+      const own = await openWithServers({ locale, viewport: { width: 1280, height: 1500 } });
       await serve({ servers, backups, volumes }, 200, own);
       await report(problems, own);
       const bodies: object[] = [];

@@ -2,6 +2,7 @@ import { type BeforeApplicationShutdown, Injectable } from '@nestjs/common';
 import { type ClientRequest, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
 import { Agent, request as httpsRequest, type RequestOptions } from 'node:https';
 import { text } from 'node:stream/consumers';
+import { setTimeout as wait } from 'node:timers/promises';
 import { type WebSocket } from 'ws';
 import { openWebSocket } from '#client/streams';
 import { InjectConfig } from '#controller';
@@ -18,10 +19,14 @@ export interface ClusterRequest {
   readonly body?: Buffer;
   /** Aborts the request, or the response while it is being read. */
   readonly signal?: AbortSignal;
+  /** Index of the server to try first. Default: the server that responded last. */
+  readonly firstServer?: number;
 }
 
 const CONNECT_MS = 5_000;
 const HANDSHAKE_MS = 15_000;
+/** `fetchFromFastest` asks the next server after this time. */
+const HEDGE_MS = 1_500;
 const ANONYMOUS = 'system:anonymous';
 
 /** Sends requests to the API servers with the credentials of a user. If a server cannot be reached, the next one gets the request. */
@@ -58,7 +63,7 @@ export class ApiServers implements BeforeApplicationShutdown {
     request: ClusterRequest,
     exchange: (sent: ClientRequest) => Promise<T>,
   ): Promise<T> {
-    const first = this.current;
+    const first = request.firstServer ?? this.current;
     let cause = '';
     for (let attempt = 0; attempt < this.servers.length; attempt++) {
       const index = (first + attempt) % this.servers.length;
@@ -126,6 +131,33 @@ export class ApiServers implements BeforeApplicationShutdown {
   /** Returns the body of the response, parsed if it is JSON. @throws ApiError with the Status of the API */
   async fetch(credentials: Credentials, request: ClusterRequest): Promise<unknown> {
     return parseBody(await this.fetchText(credentials, request));
+  }
+
+  /**
+   * A GET that also goes to the next server if one is slow or fails, since a server that hangs keeps its connections open.
+   * @throws ApiError with the Status of the API, or ServiceUnavailable after `timeoutMs`
+   */
+  async fetchFromFastest(credentials: Credentials, path: string, timeoutMs: number): Promise<unknown> {
+    const done = new AbortController();
+    const timeout = AbortSignal.timeout(timeoutMs);
+    const signal = AbortSignal.any([done.signal, timeout]);
+    const { current } = this;
+    const attempts = this.servers.map(async (_, offset) => {
+      await wait(offset * HEDGE_MS, undefined, { signal });
+      return this.send(credentials, { method: 'GET', path, signal, firstServer: current + offset }).then(
+        async (response) =>
+          response.statusCode === 200
+            ? { body: parseBody(await text(response)) }
+            : { refusal: await errorOf(response) },
+      );
+    });
+    const first = await Promise.any(attempts)
+      .catch(({ errors: [error] }: AggregateError) => {
+        throw timeout.aborted ? serviceUnavailable(`no API server has responded within ${timeoutMs / 1000} s`) : error;
+      })
+      .finally(() => done.abort());
+    if (first.refusal !== undefined) throw first.refusal;
+    return first.body;
   }
 
   /** @throws ApiError with the Status of the API */

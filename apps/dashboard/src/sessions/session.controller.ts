@@ -20,6 +20,8 @@ interface SessionResponse {
   readonly csrfToken: string;
   readonly cluster: string;
   readonly version: string;
+  readonly hasServers: boolean;
+  readonly forwardsPorts: boolean;
 }
 
 @Controller('api/session')
@@ -31,7 +33,10 @@ export class SessionController {
     private readonly signIns: SignInService,
     private readonly streams: SessionStreams,
     private readonly apiServers: ApiServers,
-    @InjectConfig() private readonly config: Pick<DashboardConfig, 'clusterName' | 'oidc'>,
+    @InjectConfig() private readonly config: Pick<
+      DashboardConfig,
+      'clusterName' | 'hasServers' | 'forwardsPorts' | 'oidc'
+    >,
   ) {}
 
   @Get()
@@ -74,6 +79,7 @@ export class SessionController {
   }
 
   private async describe({ user, csrfToken, credentials }: Session): Promise<SessionResponse> {
-    return { user, csrfToken, cluster: this.config.clusterName, version: await this.apiServers.version(credentials) };
+    const { clusterName: cluster, hasServers, forwardsPorts } = this.config;
+    return { user, csrfToken, cluster, hasServers, forwardsPorts, version: await this.apiServers.version(credentials) };
   }
 }

@@ -16,6 +16,7 @@ const messages = defineMessages({
 });
 
 const ObjectPage = onDemand(async () => (await import('../object')).ObjectPage);
+const ControlPlanePage = onDemand(async () => (await import('../control-plane/control-plane-page')).ControlPlanePage);
 const ServersPage = onDemand(async () => (await import('../servers/servers-page')).ServersPage);
 const BackupsPage = onDemand(async () => (await import('../servers/backups-page')).BackupsPage);
 const VolumesPage = onDemand(async () => (await import('../servers/volumes-page')).VolumesPage);
@@ -32,11 +33,11 @@ const PortForwardsPage = onDemand(async () => (await import('../port-forwards/po
 export function Page() {
   const t = useMessages(messages);
   const { page } = parsePath(useLocation().path);
-  // The overview shows an outage among its problems.
-  const isOverview = page === 'overview' || page === 'sign-in';
+  // These pages show an outage among their problems.
+  const showsOutages = page === 'overview' || page === 'sign-in' || page === 'control-plane';
   return (
     <>
-      {!isOverview && <OutageNotice />}
+      {!showsOutages && <OutageNotice />}
       <Suspense fallback={<Spinner label={t.loading} isPage />}>
         <RoutedPage />
       </Suspense>
@@ -64,6 +65,8 @@ function RoutedPage() {
       return <LogSearchPage />;
     case 'history':
       return <HistoryPage />;
+    case 'control-plane':
+      return <ControlPlanePage />;
     case 'servers':
       return <ServersPage />;
     case 'backups':

@@ -1,6 +1,7 @@
 import { type ReactNode } from 'react';
 import { Icon, type IconName, Logo } from '../components';
 import { nameOfType, pluralTitle, resourceTitles } from '../cluster';
+import { useSeesControlPlane } from '../control-plane-access';
 import { defineMessages, useMessages } from '../i18n';
 import { type ResourceType } from '../kubernetes';
 import { useCluster } from '../kubernetes-react';
@@ -32,7 +33,9 @@ const sections = [
 ] as const;
 
 /** Pages whose address, route and title have the same name. */
-const operationPages = ['servers', 'backups', 'volumes', 'domains', 'teams'] as const;
+const operationPages = ['control-plane', 'servers', 'backups', 'volumes', 'domains', 'teams'] as const;
+/** Their data comes from the servers' API. */
+const pagesOfServers = new Set(['servers', 'backups', 'volumes']);
 
 const messages = defineMessages({
   en: {
@@ -45,6 +48,7 @@ const messages = defineMessages({
     releases: 'Helm releases',
     forwards: 'Forwarded ports',
     operations: 'Operations',
+    'control-plane': 'Control plane',
     servers: 'Servers',
     backups: 'Backups',
     volumes: 'Volumes',
@@ -69,6 +73,7 @@ const messages = defineMessages({
     releases: 'Helm 发布',
     forwards: '端口转发',
     operations: '运维',
+    'control-plane': '控制平面',
     servers: '服务器',
     backups: '备份',
     volumes: '存储卷',
@@ -113,6 +118,11 @@ export function Sidebar({ isOpen }: { isOpen: boolean }) {
   const titles = useMessages(resourceTitles);
   const { session } = useSession();
   const { discovery } = useCluster();
+  const seesControlPlane = useSeesControlPlane();
+  const isOffered = (page: string): boolean => {
+    if (page === 'control-plane') return seesControlPlane;
+    return session.hasServers || !pagesOfServers.has(page);
+  };
   const custom = discovery.types.filter((type) => isCustom(type) && type.verbs.includes('list'));
   const { path } = useLocation();
   const route = parsePath(path);
@@ -146,13 +156,15 @@ export function Sidebar({ isOpen }: { isOpen: boolean }) {
       <NavLink to="/helm" icon="box" isCurrent={route.page === 'releases' || route.page === 'release'}>
         {t.releases}
       </NavLink>
-      <NavLink to="/port-forwards" icon="external" isCurrent={route.page === 'port-forwards'}>
-        {t.forwards}
-      </NavLink>
+      {session.forwardsPorts && (
+        <NavLink to="/port-forwards" icon="external" isCurrent={route.page === 'port-forwards'}>
+          {t.forwards}
+        </NavLink>
+      )}
       <section className="nav-section" aria-labelledby="nav-operations">
         <h2 id="nav-operations">{t.operations}</h2>
         <ul>
-          {operationPages.map((page) => (
+          {operationPages.filter(isOffered).map((page) => (
             <li key={page}>
               <NavLink to={`/${page}`} isCurrent={path === `/${page}`}>
                 {t[page]}

@@ -84,3 +84,8 @@ export function findStepAction({ id, command }: Step, params: Problem['params'])
   if (hasPlaceholder) return undefined;
   return actions[id]?.(Object.fromEntries(Object.entries(params).map(([name, value]) => [name, String(value)])));
 }
+
+/** Whether the action uses the servers' API, which only a cluster of `nestor server` has. */
+export function needsServers(action: StepAction): boolean {
+  return action.type === 'link' ? action.path === '/volumes' : action.type !== 'object';
+}

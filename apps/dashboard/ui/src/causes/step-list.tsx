@@ -3,7 +3,8 @@ import { Button } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { useAccess } from '../kubernetes-react';
 import { Link } from '../router';
-import { type DialogAction, findStepAction } from './step-actions';
+import { useSession } from '../session';
+import { type DialogAction, findStepAction, needsServers } from './step-actions';
 import { type ShownCause, type ShownStep } from './use-causes';
 
 const messages = defineMessages({
@@ -54,8 +55,10 @@ function StepControl({ step, params, open }: { step: ShownStep; params: ShownCau
   const t = useMessages(messages);
   const { purpose, needs = administration, deletesData, elsewhere = 'terminal', machine = '' } = step;
   const access = useAccess(needs);
+  const { hasServers } = useSession().session;
   if (!access) return purpose;
-  const action = access.isAllowed ? findStepAction(step, params) : undefined;
+  const allowed = access.isAllowed ? findStepAction(step, params) : undefined;
+  const action = allowed && (hasServers || !needsServers(allowed)) ? allowed : undefined;
   const warning = deletesData && <span className="deletes-data">{t.deletesData}</span>;
   if (action?.type === 'link') return <Link to={action.path}>{purpose}</Link>;
   if (action) {

@@ -1,8 +1,10 @@
 import type { ObjectRef } from '#diagnosis';
 import { nameOfType } from '../cluster';
+import { useSeesControlPlane } from '../control-plane-access';
 import { defineMessages, useMessages } from '../i18n';
 import { useCluster } from '../kubernetes-react';
 import { Link, objectPath } from '../router';
+import { useSession } from '../session';
 
 /** The kinds of subjects that are no objects of the API. */
 const kindLabels = defineMessages<Record<string, string>>({
@@ -33,16 +35,24 @@ export function Subject({ target }: { target: ObjectRef }) {
 
 export function ObjectLink({ target, text }: { target: ObjectRef; text: string }) {
   const { discovery } = useCluster();
+  const { hasServers } = useSession().session;
+  const seesControlPlane = useSeesControlPlane();
   const { apiVersion, namespace, name } = target;
   const type = apiVersion === '' ? undefined : discovery.forObject(target);
-  const path = type ? objectPath({ resource: nameOfType(type), namespace, name }) : findPage(target);
+  const path = type
+    ? objectPath({ resource: nameOfType(type), namespace, name })
+    : findPage(target, { hasServers, seesControlPlane });
   return path ? <Link to={path}>{text}</Link> : <strong>{text}</strong>;
 }
 
-function findPage({ apiVersion, kind, name }: ObjectRef): string | undefined {
+function findPage(
+  { apiVersion, kind, name }: ObjectRef,
+  { hasServers, seesControlPlane }: Record<'hasServers' | 'seesControlPlane', boolean>,
+): string | undefined {
   if (apiVersion !== '') return undefined;
+  if (kind === 'Cluster' && name === 'workloads') return '/resources/pods';
+  if (!hasServers) return kind === 'Component' && seesControlPlane ? '/control-plane' : undefined;
   if (kind === 'ClaimData') return `/volumes?claim=${name}`;
   if (kind === 'Cluster' && name === 'backups') return '/backups';
-  if (kind === 'Cluster' && name === 'workloads') return '/resources/pods';
   return ['Component', 'Cluster', 'Machine'].includes(kind) ? '/servers' : undefined;
 }

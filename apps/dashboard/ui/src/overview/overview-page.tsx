@@ -79,7 +79,7 @@ export function OverviewPage({ ProjectsCard }: OverviewPageProps) {
         <span className="muted">{[namespace ?? session.cluster, session.version].join(' · ')}</span>
       </div>
       <OverviewCauses causes={causes} />
-      <Safety namespace={namespace} />
+      {session.hasServers && <Safety namespace={namespace} />}
       <ProjectsCard isOutdated={isOutdated} />
       {content}
     </div>

@@ -52,7 +52,6 @@ export function Safety({ namespace }: { namespace: string | undefined }) {
   const backups = useBackups();
   const volumes = useServersList('volumes', namespace);
   const lists = [servers, backups, volumes];
-  if (lists.some((list) => hasFailedWith(list, 404))) return null;
   if (lists.every(({ value, error }) => !value && !error)) return <p className="muted">{t.loading}</p>;
   // The certificates of servers are named `server/purpose`.
   const certificatePage = servers.value?.nextCertificate?.name.includes('/') ? '/servers' : '/domains';

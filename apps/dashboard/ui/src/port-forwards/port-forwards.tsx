@@ -6,6 +6,7 @@ import { type KubernetesObject, type ResourceType } from '../kubernetes';
 import { useCluster, useFeed } from '../kubernetes-react';
 import { Link, objectPath } from '../router';
 import { usePageTitle } from '../router/page-title';
+import { useSession } from '../session';
 import { podsOf } from '../tools/common/pods-of';
 import { RequestError } from '../tools/common/request-error';
 import { choosePod, portsOf } from './ports';
@@ -26,6 +27,7 @@ const messages = defineMessages({
     target: 'Pod and port',
     action: 'Action',
     scope: 'The link opens HTTP and WebSocket servers, in this browser only. For other protocols, run',
+    unavailable: 'Your browser can reach only one port of this dashboard. To forward a port, run',
   },
   zh: {
     title: '端口转发',
@@ -41,6 +43,7 @@ const messages = defineMessages({
     target: 'Pod 和端口',
     action: '操作',
     scope: '此链接可打开 HTTP 和 WebSocket 服务，且仅在此浏览器中有效。其他协议请运行',
+    unavailable: '浏览器只能访问此仪表板的一个端口。如需转发端口，请运行',
   },
 });
 
@@ -100,6 +103,7 @@ interface StartForwardProps {
 
 function StartForward({ type, object, pod, forwards }: StartForwardProps) {
   const t = useMessages(messages);
+  const { forwardsPorts } = useSession().session;
   const [typed, setTyped] = useState('');
   const { namespace = '', name = '' } = pod.metadata;
   const ports = portsOf(object, pod);
@@ -109,6 +113,12 @@ function StartForward({ type, object, pod, forwards }: StartForwardProps) {
     start(Number(typed));
   };
   const command = `kubectl port-forward -n ${namespace} ${type.singular}/${object.metadata.name} :${ports[0]?.port ?? 80}`;
+  if (!forwardsPorts)
+    return (
+      <Notice kind="info">
+        {t.unavailable} <code>{command}</code>
+      </Notice>
+    );
   return (
     <Section title={t.start(name)}>
       <div className="stack section-note">

@@ -30,6 +30,7 @@ const pages = {
   create: 'create',
   logs: 'logs',
   history: 'history',
+  'control-plane': 'control-plane',
   servers: 'servers',
   backups: 'backups',
   volumes: 'volumes',

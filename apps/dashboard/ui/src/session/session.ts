@@ -4,6 +4,10 @@ export interface Session {
   csrfToken: string;
   cluster: string;
   version: string;
+  /** Whether the cluster was created with `nestor server init`. Others have no servers, backups or replicated volumes. */
+  hasServers: boolean;
+  /** False if browsers reach only the dashboard's own port. */
+  forwardsPorts: boolean;
 }
 
 export type Credentials = { token: string } | { kubeconfig: string } | { code: string };

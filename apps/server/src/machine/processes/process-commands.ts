@@ -196,6 +196,7 @@ function wiringOf(
     },
     dashboard: {
       LISTEN_ADDRESS: '127.0.0.1:8443',
+      RUNS_ON_SERVER: 'true',
       ...(config.options.dashboardDomain && {
         PROXY_LISTEN_ADDRESS: `${address}:${serverPorts.dashboard}`,
         PROXY_KEY_FILE: dashboardKeyFile(directory),
