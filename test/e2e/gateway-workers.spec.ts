@@ -70,6 +70,10 @@ describe('an API served by two processes', () => {
     expect(await metric(apis[1]!, 'kubernetes_build_info')).toBe(1);
   });
 
+  it('reports the services of the cluster on each connection', async () => {
+    for (const api of apis) expect((await api.request('GET', '/nestor/v1/parts')).text).toContain('"name":"scheduler"');
+  });
+
   it('replaces a process that was killed, and then asks some clients to connect again', async () => {
     await eventually(async () => {
       const [worker] = children();

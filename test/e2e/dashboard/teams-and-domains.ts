@@ -51,6 +51,16 @@ export function describeTeamsAndDomains(getLab: () => DashboardLab): void {
       await page.close();
     });
 
+    it('neither offers nor shows the control plane to a member', async () => {
+      const page = await openAs('ann');
+      await lab.navigate(page, '/control-plane');
+      await page.getByText('Only users who may list nodes or servers').waitFor();
+      expect(await page.getByRole('link', { name: 'Control plane' }).count()).toBe(0);
+      const status = await page.evaluate(`fetch('/kubernetes/nestor/v1/replica-state').then(({ status }) => status)`);
+      expect(status).toBe(403);
+      await page.close();
+    });
+
     it('does not let a viewer retry', async () => {
       const page = await openAs('vic');
       await page.getByRole('button', { name: /Retry \(/ }).click();

@@ -7,13 +7,16 @@ import { LocalServer } from '#postgres';
 import { silentLogger } from '#telemetry';
 import { ProcessCluster } from '../../processes/cluster/process-cluster';
 import { eventually } from '../../tools/eventually';
+import { freePorts } from '../../tools/free-ports';
+import { openControlPlane, SHOWS_WITHIN_MS } from '../dashboard/control-plane-api';
 
 const run = promisify(execFile);
 const nestor = join(__dirname, '../../../bin/nestor');
 
-describe('logs in a cluster of processes', () => {
+describe('logs and the dashboard in a cluster of processes', () => {
   let cluster: ProcessCluster;
   let postgres: LocalServer;
+  let dashboardPort = 0;
 
   beforeAll(async () => {
     const directory = join('/tmp', `nestor-logs-postgres-${process.pid}`);
@@ -21,8 +24,10 @@ describe('logs in a cluster of processes', () => {
     const { username } = await postgres.address();
     const DATABASE_URL = `postgres://${username}@localhost/postgres?host=${directory}/socket`;
     const one = { gateway: 1, scheduler: 1, 'deployment-controller': 0, 'replicaset-controller': 0, dns: 0 };
-    const rest = { 'resource-controller': 1, 'node-controller': 1, 'service-controller': 1, logs: 1 };
-    cluster = await ProcessCluster.start({ agents: 2, replicas: { ...one, ...rest }, env: { logs: { DATABASE_URL } } });
+    const rest = { 'resource-controller': 1, 'node-controller': 1, 'service-controller': 1, logs: 1, dashboard: 1 };
+    [dashboardPort = 0] = await freePorts(1);
+    const env = { logs: { DATABASE_URL }, dashboard: { DATABASE_URL, LISTEN_ADDRESS: `127.0.0.1:${dashboardPort}` } };
+    cluster = await ProcessCluster.start({ agents: 2, replicas: { ...one, ...rest }, env });
     // Pods need it.
     await eventually(() => cluster.kubectl('get', 'serviceaccount', 'default'), 60_000);
   });
@@ -43,7 +48,7 @@ describe('logs in a cluster of processes', () => {
     await cluster.kubectl('run', name, '--image=web:1', `--annotations=${annotation}`, '--overrides', overrides);
   };
 
-  it('have the lines of all nodes, also after the service was killed', async () => {
+  it('finds the lines of all nodes, also after the service was killed', async () => {
     await start('a', 'node-0');
     await start('b', 'node-1');
     const [a, b, c] = ['a', 'b', 'c'].map((name) => `${name} ${name} hello from ${name}`);
@@ -52,5 +57,24 @@ describe('logs in a cluster of processes', () => {
     await start('c', 'node-1');
     await cluster.restart('logs-0');
     await eventually(async () => expect(await search('hello')).toEqual([a, b, c]), 60_000);
+  });
+
+  // ../dashboard/control-plane.long.ts has the other faults, with replicas and a browser.
+  it('shows a paused controller and a killed node agent on the page of the control plane', async () => {
+    const read = await openControlPlane(cluster, dashboardPort);
+    const readServices = async () => Object.fromEntries((await read()).services.map((one) => [one.name, one]));
+    const working = { health: 'working' };
+    await eventually(async () => {
+      const leader = { ...working, isLeading: true, queued: 0, lag: 0, received: expect.any(Number) as number };
+      const services = { scheduler: { replicas: [leader] }, store: working, gateway: working, broker: working };
+      expect(await readServices()).toMatchObject({ ...services, 'node-agent': working });
+    }, 30_000);
+    cluster.pause('scheduler-0');
+    await cluster.kill('node-agent-1');
+    await eventually(async () => {
+      const agents = { health: 'degraded', replicas: [working, { name: 'node-1', health: 'down' }] };
+      const services = { scheduler: { health: 'down' }, 'node-agent': agents, 'node-controller': working };
+      expect(await readServices()).toMatchObject(services);
+    }, SHOWS_WITHIN_MS);
   });
 });

@@ -51,6 +51,8 @@ export interface ProcessClusterOptions {
   readonly store?: 'nestor' | 'etcd';
   /** Number of members of our own store. Default 1, which is called `store`; otherwise they are `store-0`, `store-1` … */
   readonly storeMembers?: number;
+  /** Number of NATS servers in a mesh, on 127.0.0.1 and the addresses after it. Default 1. They are called `nats`, `nats-1` … */
+  readonly brokers?: number;
   /** Whether each process only starts when those before it are ready, which takes longer but needs less of the machine. */
   readonly oneByOne?: boolean;
   /** Whether to start a `load-balancer` for the gateways. */
@@ -132,7 +134,7 @@ export class ProcessCluster extends ProcessGroup {
 
   /** Stops all processes, `nats` and `store` last, and removes the files. */
   override async stop(): Promise<void> {
-    const isLate = (name: string): boolean => /^(nats|store(-\d+)?)$/.test(name);
+    const isLate = (name: string): boolean => /^(nats|store)(-\d+)?$/.test(name);
     const all = [...this.processes.values()];
     for (const one of all) one.cont();
     await Promise.all(all.filter(({ name }) => !isLate(name) && !name.startsWith('gateway')).map((one) => one.stop()));
@@ -220,11 +222,12 @@ export class ProcessCluster extends ProcessGroup {
 
   /** Creates keys, chooses ports, and lists the processes in order of dependence. */
   private async plan(): Promise<void> {
-    const { runtime = 'fake', storeMembers = 1 } = this.options;
+    const { runtime = 'fake', storeMembers = 1, brokers = 1 } = this.options;
     const address = hostAddresses()[0] ?? '127.0.0.1';
     const { keys } = this;
     const gateways = this.replicas('gateway', 2);
-    const [natsPort = 0, balancerPort, ...ports] = await freePorts(2 + storeMembers + gateways);
+    const brokerHosts = Array.from({ length: brokers }, (_, index) => `127.0.0.${index + 1}`);
+    const [natsPort = 0, routePort = 0, balancerPort, ...ports] = await freePorts(3 + storeMembers + gateways);
     const [storePorts, gatewayPorts] = [ports.slice(0, storeMembers), ports.slice(storeMembers)];
     const agentNames = this.dataDirectories.map((_, index) => `node-${index}`);
     this.storeEndpoints.push(...storePorts.map((port) => `https://127.0.0.1:${port}`));
@@ -233,15 +236,16 @@ export class ProcessCluster extends ProcessGroup {
       directory: keys.directory,
       gatewayHosts: [address],
       storeHosts: [],
-      natsHosts: [],
+      natsHosts: brokerHosts,
       nodes: agentNames,
       server: this.servers[0] ?? '',
       serviceAddress: this.network.apiService,
       clusterDomain: 'cluster.local',
       natsMount: join(keys.directory, 'nats'),
       natsPort,
+      ...(brokers > 1 && { natsMesh: { port: routePort, hosts: brokerHosts } }),
     });
-    this.add({ name: 'nats', command: ['nats-server', '-c', keys.file('nats', 'nats.conf')] });
+    this.addBrokers(brokerHosts);
 
     // The gateways report the address of NATS to the components.
     const API_SERVERS = this.servers.join(',');
@@ -250,7 +254,8 @@ export class ProcessCluster extends ProcessGroup {
     for (const [index, port] of gatewayPorts.entries()) {
       await this.addApp('gateway', `gateway-${index}`, {
         ...keys.gateway(),
-        NATS_URL: `tls://127.0.0.1:${natsPort}`,
+        NATS_URL: brokerHosts.map((host) => `tls://${host}:${natsPort}`).join(','),
+        GATEWAY_URLS: API_SERVERS,
         STORE_ENDPOINTS: this.storeEndpoints.join(','),
         LISTEN_ADDRESS: `0.0.0.0:${port}`,
         ADVERTISE_ADDRESS: address,
@@ -298,6 +303,17 @@ export class ProcessCluster extends ProcessGroup {
         CLUSTER_NAME: this.clusterName,
         LISTEN_ADDRESS: '0.0.0.0:0',
       });
+    }
+  }
+
+  private addBrokers(hosts: readonly string[]): void {
+    const common = this.pki('nats', 'nats.conf');
+    if (hosts.length === 1) return void this.add({ name: 'nats', command: ['nats-server', '-c', common] });
+    for (const [index, host] of hosts.entries()) {
+      const name = index === 0 ? 'nats' : `nats-${index}`;
+      const file = join(this.directory, `${name}.conf`);
+      writeFileSync(file, readFileSync(common, 'utf8').replaceAll('0.0.0.0', host));
+      this.add({ name, command: ['nats-server', '-c', file] });
     }
   }
 

@@ -75,4 +75,12 @@ describe('the dashboard with a release controller', () => {
     await page.getByRole('row', { name: /^#1 up.* ann .*Current/ }).waitFor();
     expect(await page.content()).not.toContain('never-ready');
   });
+
+  it('draws the control plane of a single server', async () => {
+    const { page } = await BrowserUser.signIn({ servers, browser, tunnels }, 'olga', '--role cluster-admin');
+    await page.getByRole('link', { name: 'Control plane' }).click();
+    await page.getByText(/^All \d+ services work$/).waitFor();
+    for (const name of ['gateway', 'store', 'node-agent'])
+      expect(await page.getByRole('article', { name, exact: true }).innerText()).toContain('host1');
+  });
 });

@@ -181,6 +181,16 @@ describe('replicated volumes on three servers', () => {
       tunnels?.close();
     });
 
+    it('offers the pages of servers, and draws the control plane of all three', async () => {
+      const { page } = admin;
+      await page.getByRole('navigation').getByRole('link', { name: 'Backups' }).waitFor();
+      await page.getByRole('link', { name: 'Control plane' }).click();
+      await page.getByText(/^All \d+ services work$/).waitFor();
+      for (const name of ['gateway', 'store', 'node-agent', 'scheduler', 'dns'])
+        expect(await page.getByRole('article', { name, exact: true }).innerText()).toMatch(/host1.*host2.*host3/s);
+      expect(await page.getByRole('region', { name: 'Bus' }).getByRole('article').count()).toBe(3);
+    });
+
     it('rolls a volume back to a snapshot, and has that in the history', async () => {
       const { dialog, page } = admin;
       await lab.inPod('orders', 'echo good >/data/note');
