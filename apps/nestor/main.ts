@@ -1,3 +1,4 @@
+import { isolateNameLookups } from '#process/lookups';
 import { protectConsole } from '#terminal';
 import { runCli } from './src/cli/cli';
 
@@ -13,6 +14,7 @@ function ignoreLostOutput(this: NodeJS.WriteStream, error: NodeJS.ErrnoException
 }
 
 protectConsole();
+isolateNameLookups();
 
 void runCli(process.argv).then((exitCode) => {
   process.exitCode = exitCode;

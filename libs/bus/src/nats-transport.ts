@@ -2,7 +2,7 @@ import { createConnection, type Socket } from 'node:net';
 import { type ConnectionOptions, type NatsConnection } from 'nats';
 import { Servers } from 'nats/lib/nats-base-client/servers';
 import { NatsConnectionImpl, setTransportFactory } from 'nats/lib/src/nats-base-client';
-import { nodeResolveHost, NodeTransport } from 'nats/lib/src/node_transport';
+import { NodeTransport } from 'nats/lib/src/node_transport';
 
 export { headers } from 'nats';
 export { authenticator } from './nats-authenticator';
@@ -74,6 +74,7 @@ export function postponePing(connection: NatsConnection, ms: number): void {
 
 /** `connect` of the NATS client, with that transport. */
 export function connect(options: ConnectionOptions): Promise<NatsConnection> {
-  setTransportFactory({ factory: () => new AbortableTransport(), dnsResolveFn: nodeResolveHost });
+  // Without a `dnsResolveFn`, `dial` looks the name up, within its time limit. The client's own lookup has none, and delays the next broker.
+  setTransportFactory({ factory: () => new AbortableTransport() });
   return NatsConnectionImpl.connect(options);
 }
