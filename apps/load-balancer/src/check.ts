@@ -1,3 +1,4 @@
+import { type Agent } from 'node:https';
 import { sendRequest } from '#http';
 import { type Clock } from '#machinery';
 import { type Address } from '#process';
@@ -9,9 +10,10 @@ const path = '/readyz?exclude=etcd&exclude=etcd-readiness';
 /**
  * Requests `/readyz` of a gateway. The certificate is not verified: the request has no secrets, and clients verify the gateway's certificate
  * themselves on their forwarded connections. Never rejects.
+ * @param agent keeps the connection for the next check. A TLS handshake every second would be most of an idle load balancer's work
  */
-export function checkReady(address: Address, timeoutMs: number, clock: Clock): Promise<BackendState> {
-  const options = { timeoutMs, clock, rejectUnauthorized: false, servername: '' };
+export function checkReady(address: Address, timeoutMs: number, clock: Clock, agent?: Agent): Promise<BackendState> {
+  const options = { timeoutMs, clock, agent, rejectUnauthorized: false, servername: '' };
   return sendRequest(`https://${addressText(address)}${path}`, options).then(
     ({ status }) => (status === 200 ? 'ready' : 'draining'),
     () => 'dead',

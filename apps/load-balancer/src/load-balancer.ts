@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { Agent } from 'node:https';
 import { connect, createServer, type Socket, type AddressInfo } from 'node:net';
 import { type Clock, delay, getOrCreate } from '#machinery';
 import { type Address } from '#process';
@@ -19,7 +20,7 @@ export interface LoadBalancerDependencies {
   readonly logger: Logger;
   readonly metrics: Registry;
   /** Checks a backend. Default: `checkReady`. Must never reject. */
-  readonly check?: (backend: Address, timeoutMs: number, clock: Clock) => Promise<BackendState>;
+  readonly check?: (backend: Address, timeoutMs: number, clock: Clock, agent: Agent) => Promise<BackendState>;
 }
 
 export interface RunningLoadBalancer extends RunningComponent {
@@ -100,12 +101,14 @@ class LoadBalancer {
   private async watch(backend: Address): Promise<void> {
     const { clock, check = checkReady } = this.dependencies;
     const { signal } = this.stopping;
+    const agent = new Agent({ keepAlive: true });
     for (let missed = 0; !signal.aborted;) {
-      const state = await check(backend, this.config.checkTimeoutMs, clock);
+      const state = await check(backend, this.config.checkTimeoutMs, clock, agent);
       missed = state === 'dead' ? missed + 1 : 0;
       this.mark(backend, state === 'dead' && missed < MAX_MISSED_CHECKS ? 'draining' : state);
       await delay(clock, this.config.checkIntervalMs, signal).catch(() => undefined);
     }
+    agent.destroy();
   }
 
   private mark(backend: Address, state: BackendState): void {
