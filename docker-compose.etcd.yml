@@ -1,15 +1,18 @@
 # Runs etcd as the services store-0 to store-2 of docker-compose.yml. See docs/internals/etcd.md.
 #
 #   echo COMPOSE_FILE=docker-compose.yml:docker-compose.etcd.yml >> .env
-#   docker compose up --build --detach
+#   docker compose up --detach --wait
 
 x-etcd: &etcd
   image: ${ETCD_IMAGE:-gcr.io/etcd-development/etcd:v3.6.8}
+  pull_policy: missing
   command: [etcd]
   depends_on:
     etcd-volumes: { condition: service_completed_successfully }
   healthcheck:
     test: [CMD, etcdctl, endpoint, health]
+    interval: 10s
+    timeout: 5s
   mem_limit: ${NESTOR_ETCD_MEMORY:-4g}
 
 x-etcd-environment: &etcd-environment
@@ -47,6 +50,7 @@ services:
   # service has changed their owner. Nestor's store does not start in a directory that has etcd's folder `member`.
   etcd-volumes:
     image: ${NESTOR_IMAGE:-nestor:local}
+    pull_policy: never
     user: '0:0'
     read_only: true
     cap_drop: [ALL]

@@ -1,23 +1,27 @@
-# A cluster on one machine with a service for each component. See docs/internals/separate-services.md for settings and removal.
+# A cluster on one machine with a service for each component. See docs/start/separate-services.md.
 #
-#   docker compose up --build --detach
-#   export KUBECONFIG=$PWD/.nestor-compose/admin/kubeconfig
+#   docker compose up --detach --wait    starts it
+#   docker compose run --rm info         prints how to use it
+#   docker compose run --rm remove       removes it, with all its data
 #
-# Works with Compose v2 and docker-compose 1.29. docker-compose.etcd.yml replaces the store with etcd.
+# docker-compose.etcd.yml replaces the store with etcd.
 
 x-image: &image
   image: ${NESTOR_IMAGE:-nestor:local}
+  # The service `pki` builds it.
+  pull_policy: never
 
 x-logging: &logging
   driver: json-file
   options: { max-size: 10m, max-file: '3' }
 
+# The check of a healthy service runs for five minutes, and asks it every 10 s. deploy/bin/healthcheck says why.
 x-healthcheck: &healthcheck
-  test: [CMD, healthcheck]
-  interval: 10s
-  timeout: 5s
+  test: [CMD, healthcheck, --watch]
+  interval: 2s
+  timeout: 6m
   retries: 3
-  start_period: 60s
+  start_period: 3m
 
 # Unless a service says otherwise, it runs without root and capabilities, on a read-only file system.
 x-confined: &confined
@@ -42,6 +46,8 @@ x-component-environment: &component
   NESTOR_TIMEOUT_FACTOR: ${NESTOR_TIMEOUT_FACTOR:-}
   NATS_URL: tls://nats:4222,tls://nats-1:4222,tls://nats-2:4222
   API_SERVERS: https://gateway-0:6443,https://gateway-1:6443
+  # Renewing Leases is most of an idle cluster's work.
+  ONLY_REPLICA: 'true'
   TLS_CA_FILE: /run/identity/ca.crt
   TLS_CERT_FILE: /run/identity/tls.crt
   TLS_KEY_FILE: /run/identity/tls.key
@@ -147,15 +153,17 @@ x-host: &host
     - NET_ADMIN # packet filter, routes
     - NET_RAW
     - SYS_ADMIN # mounts, network namespaces of pods
+    - SYS_CHROOT # with-pod-directory
     - SYS_PTRACE
   security_opt: ['apparmor=unconfined']
   tmpfs: [/tmp, /run]
   logging: *logging
 
-# The engine mounts files of pods by their path on the host, so they have the same path in the container. `rshared` makes the agent's
-# mounts visible on the host.
+# The engine mounts files of pods by their path on the host, so they have the same path in the container. The entrypoint makes the
+# agent's mounts visible on the host.
 x-agent: &agent
   <<: *host
+  entrypoint: [with-pod-directory, '${NESTOR_POD_DIR:-/var/lib/nestor}', node]
   restart: unless-stopped
   depends_on: *after-pki
   healthcheck: *healthcheck
@@ -181,6 +189,24 @@ x-agent-environment: &agent-environment
   TLS_CERT_FILE: /run/identity/tls.crt
   TLS_KEY_FILE: /run/identity/tls.key
 
+# A command of the administrator. On the host's network it reaches the published ports, as commands on the host do.
+x-command: &command
+  <<: [*image, *confined]
+  restart: 'no'
+  network_mode: host
+  user: '0:0'
+  # For `as-admin`, which gives up root.
+  cap_add: [SETUID, SETGID]
+  entrypoint: [as-admin, nestor]
+  working_dir: /clone
+  volumes: ['.:/clone', '${NESTOR_HOME:-./.nestor-compose}/admin:/run/admin:ro']
+  tmpfs: [/tmp]
+  environment: &command-environment
+    HOME: /tmp
+    KUBECONFIG: /run/admin/kubeconfig
+    NESTOR_KUBECONFIG: /run/admin/kubeconfig
+    NESTOR_TIMEOUT_FACTOR: ${NESTOR_TIMEOUT_FACTOR:-}
+
 services:
   # Creates or renews keys, certificates and the broker's configuration, and exits.
   pki:
@@ -196,7 +222,7 @@ services:
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
     restart: 'no'
     network_mode: none
-    volumes: ['${NESTOR_HOME:-./.nestor-compose}:/pki']
+    volumes: ['${NESTOR_HOME:-./.nestor-compose}:/pki', '.:/clone:ro']
     environment:
       NESTOR_TIMEOUT_FACTOR: ${NESTOR_TIMEOUT_FACTOR:-}
     command:
@@ -205,6 +231,7 @@ services:
       - init
       - --directory=/pki
       - --owner=${NESTOR_UID:-1000}
+      - --admin-owner=${NESTOR_UID:-/clone}
       - --gateway-host=gateway-0,gateway-1,api,localhost,127.0.0.1
       - --store-member=store-0,store-1,store-2
       - --nats-host=127.0.0.1,127.0.0.2,127.0.0.3
@@ -291,10 +318,8 @@ services:
       <<: *component
       REPLICA: autoscaler-0
 
-  # Runs only on request: docker compose --profile dashboard up --detach
   dashboard:
     <<: *controller
-    profiles: [dashboard]
     command: [dist/apps/dashboard/main.js]
     ports: ['${NESTOR_DASHBOARD_ADDRESS:-127.0.0.1}:${NESTOR_DASHBOARD_PORT:-8443}:8443']
     volumes:
@@ -337,10 +362,8 @@ services:
     command: [dist/apps/federation/main.js]
     volumes: ['${NESTOR_HOME:-./.nestor-compose}/federation:/run/identity:ro']
 
-  # Runs with the dashboard, which shows the logs.
   logs:
     <<: *controller
-    profiles: [dashboard]
     command: [dist/apps/logs/main.js]
     volumes:
       - '${NESTOR_HOME:-./.nestor-compose}/logs:/run/identity:ro'
@@ -353,7 +376,6 @@ services:
   # Accepts no connections over the network, and needs no password: only services with its socket can connect.
   postgres:
     <<: *confined
-    profiles: [dashboard]
     image: ${POSTGRES_IMAGE:-postgres:18}
     user: postgres
     network_mode: none
@@ -445,7 +467,7 @@ services:
       - /var/run/docker.sock:/var/run/docker.sock
       # For cgroup statistics and the hairpin mode of the bridge's ports.
       - /sys:/sys
-      - ${NESTOR_POD_DIR:-/var/lib/nestor}:${NESTOR_POD_DIR:-/var/lib/nestor}:rshared
+      - ${NESTOR_POD_DIR:-/var/lib/nestor}:${NESTOR_POD_DIR:-/var/lib/nestor}
       - ${NESTOR_HOME:-./.nestor-compose}/node-node-0:/run/identity:ro
     environment:
       <<: *agent-environment
@@ -462,7 +484,7 @@ services:
       - /var/run/docker.sock:/var/run/docker.sock
       # For cgroup statistics and the hairpin mode of the bridge's ports.
       - /sys:/sys
-      - ${NESTOR_POD_DIR:-/var/lib/nestor}:${NESTOR_POD_DIR:-/var/lib/nestor}:rshared
+      - ${NESTOR_POD_DIR:-/var/lib/nestor}:${NESTOR_POD_DIR:-/var/lib/nestor}
       - ${NESTOR_HOME:-./.nestor-compose}/node-node-1:/run/identity:ro
     environment:
       <<: *agent-environment
@@ -472,14 +494,67 @@ services:
       HEALTH_ADDRESS: 127.0.0.1:10247
       SERVICE_PROXY: 'false'
 
-  # Removes pods, local volumes and everything else that node agents have left on this machine. Runs only on request.
+  # Exits when pods can run.
+  wait:
+    <<: *command
+    depends_on: *after-pki
+    command: [wait-for-nodes, node-0, node-1]
+
+  # Has no container. `up --wait` waits for a service to exit only if another service depends on that.
+  ready:
+    <<: *image
+    network_mode: none
+    deploy: { replicas: 0 }
+    depends_on:
+      wait: { condition: service_completed_successfully }
+
+  # The services below are for `docker compose run --rm <service>`.
+
+  # Any command of `nestor`, for example: docker compose run --rm nestor status
+  nestor:
+    <<: *command
+    profiles: [commands]
+    # As the first process, `nestor` would ignore Ctrl+C.
+    init: true
+    command: [--help]
+
+  # Prints how to reach the cluster.
+  info:
+    <<: *command
+    profiles: [commands]
+    entrypoint: [as-admin, cluster-info]
+    environment:
+      <<: *command-environment
+      ADMIN_DIR: ${NESTOR_HOME:-./.nestor-compose}/admin
+      DASHBOARD_URL: https://localhost:${NESTOR_DASHBOARD_PORT:-8443}
+
+  # Removes the services of all profiles, their volumes and the keys, and then what `purge` removes.
+  remove:
+    <<: *host
+    profiles: [remove]
+    restart: 'no'
+    volumes:
+      - /var/run/docker.sock:/var/run/docker.sock
+      - ${NESTOR_POD_DIR:-/var/lib/nestor}:${NESTOR_POD_DIR:-/var/lib/nestor}
+      - ${NESTOR_HOME:-./.nestor-compose}:/pki
+    entrypoint: [with-pod-directory, --release, '${NESTOR_POD_DIR:-/var/lib/nestor}', sh, -c]
+    # The pods are removed even if Docker refuses to remove a network or a volume.
+    command:
+      - nestor remove-services /pki; status=$$?; nestor node reset --delete-volumes --yes "$$@" && exit $$status
+      - sh
+      - --data-dir=${NESTOR_POD_DIR:-/var/lib/nestor}
+      - --cluster-name=${NESTOR_CLUSTER_NAME:-compose}
+      - --cluster-cidr=${NESTOR_POD_CIDR:-10.244.0.0/16}
+
+  # Removes pods, local volumes and everything else that stopped node agents have left on this machine. Keeps the store.
   purge:
     <<: *host
     profiles: [purge]
     restart: 'no'
+    entrypoint: [with-pod-directory, '${NESTOR_POD_DIR:-/var/lib/nestor}', node]
     volumes:
       - /var/run/docker.sock:/var/run/docker.sock
-      - ${NESTOR_POD_DIR:-/var/lib/nestor}:${NESTOR_POD_DIR:-/var/lib/nestor}:rshared
+      - ${NESTOR_POD_DIR:-/var/lib/nestor}:${NESTOR_POD_DIR:-/var/lib/nestor}
     command:
       - bin/nestor
       - node

@@ -1,7 +1,7 @@
 // Builds the base images of Dockerfile and docker-compose.yml from Debian packages and npm's Node, for machines without an image
 // registry, and prints the environment variables that name them:
 //
-//   node scripts/base-images.mjs                  NODE_IMAGE=nestor-base/node:… and NATS_IMAGE=nestor-base/nats:…
+//   node scripts/base-images.mjs                  NODE_IMAGE=nestor-base/node:…, NATS_IMAGE=… and POSTGRES_IMAGE=…
 //   node scripts/base-images.mjs --debian-only    only fill the cache
 //
 // Needs root, debootstrap and Docker, on x64. NESTOR_CACHE_DIR (/var/cache/nestor-ci) keeps the Debian root between runs.
@@ -21,6 +21,15 @@ const mirror = process.env.DEBIAN_MIRROR ? [process.env.DEBIAN_MIRROR] : debianM
 const packages = ['ca-certificates', 'iproute2', 'iptables', 'libstdc++6', 'mount', 'nats-server', 'nftables'];
 /** Certificate authorities of this machine, which the images trust too. */
 const caBundle = '/etc/ssl/certs/ca-certificates.crt';
+
+/** As in the official image, the entrypoint creates the database at the first start, and SIGINT stops the server. */
+const postgresSteps = [
+  "RUN mkdir /etc/postgresql-common && echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.conf",
+  'RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends -o Dpkg::Options::=--force-confold postgresql-15',
+  'ENV PATH=/usr/lib/postgresql/15/bin:$PATH PGDATA=/var/lib/postgresql/data LANG=C.UTF-8',
+  'STOPSIGNAL SIGINT',
+  `ENTRYPOINT ${JSON.stringify(['sh', '-ec', '[ -e "$PGDATA/PG_VERSION" ] || initdb --auth=trust; exec "$@"', 'sh'])}`,
+];
 
 const cache = process.env.NESTOR_CACHE_DIR ?? '/var/cache/nestor-ci';
 const revision = createHash('sha256')
@@ -94,14 +103,18 @@ function unpack(name, directory) {
 
 function build(image, context, lines) {
   writeFileSync(join(context, 'Dockerfile'), `${lines.join('\n')}\n`);
-  run('docker', ['build', '--quiet', '--tag', image, context]);
+  run('docker', ['build', '--quiet', '--network=host', '--tag', image, context]);
 }
 
 const archive = debian();
 if (process.argv.includes('--debian-only')) process.exit(0);
 
 const base = `nestor-base/debian:${revision}`;
-const images = { NODE_IMAGE: `nestor-base/node:${revision}`, NATS_IMAGE: `nestor-base/nats:${revision}` };
+const images = {
+  NODE_IMAGE: `nestor-base/node:${revision}`,
+  NATS_IMAGE: `nestor-base/nats:${revision}`,
+  POSTGRES_IMAGE: `nestor-base/postgres:${revision}`,
+};
 const context = mkdtempSync(join(tmpdir(), 'nestor-base-'));
 try {
   if (!hasImage(base)) step(base, () => run('docker', ['import', archive, base]));
@@ -110,6 +123,8 @@ try {
       build(images.NATS_IMAGE, context, [`FROM ${base}`, 'ENTRYPOINT ["/usr/sbin/nats-server"]']),
     );
   }
+  if (!hasImage(images.POSTGRES_IMAGE))
+    step(images.POSTGRES_IMAGE, () => build(images.POSTGRES_IMAGE, context, [`FROM ${base}`, ...postgresSteps]));
   if (!hasImage(images.NODE_IMAGE)) {
     step(images.NODE_IMAGE, () => {
       const tree = join(context, 'tree');

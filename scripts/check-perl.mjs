@@ -5,7 +5,8 @@ import { resolve } from 'node:path';
 
 const files = readdirSync('libs', { recursive: true })
   .filter((path) => path.endsWith('.pl'))
-  .map((path) => resolve('libs', path));
+  .map((path) => resolve('libs', path))
+  .concat(resolve('deploy/bin/with-pod-directory'));
 
 for (const file of files) {
   // The other files are no programs, and rely on the constants of kernel.pl.

@@ -13,6 +13,8 @@ export {
   runCommandInNamespace,
   startInNamespace,
 } from './src/rootless/user-namespace';
+export { removeServices } from './src/separate-services/remove-services';
+export { waitUntilPodsCanRun } from './src/separate-services/wait-until-ready';
 export { startDetached } from './src/up/detach';
 export { runForeground } from './src/up/foreground';
 export { describe, describeChanges } from './src/up/report';

@@ -1,21 +1,17 @@
 /** @needs root docker chromium postgres */
 import { execFile, execFileSync } from 'node:child_process';
-import { chownSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chownSync, copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { launchBrowser } from '../tools/browser';
 import { eventually } from '../tools/eventually';
 import { kubectlPath } from '../tools/kubernetes-clients';
+import { readSections } from '../tools/read-sections';
 import { UnprivilegedUser } from '../tools/unprivileged-user';
 
 const root = join(__dirname, '../..');
 
-/** The shell commands of each section, by its heading. */
-const sections = new Map(
-  readFileSync(join(root, 'docs/start/tutorial.md'), 'utf8')
-    .split(/^## /m)
-    .map((text) => [text.split('\n')[0], [...text.matchAll(/^```sh\n(.*?)^```/gms)].map(([, code]) => code).join('')]),
-);
+const sections = readSections('docs/start/tutorial.md');
 
 describe('docs/start/tutorial.md, in the group docker', () => {
   const user = new UnprivilegedUser({ groups: ['docker'], hasAllPrograms: true });

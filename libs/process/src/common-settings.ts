@@ -62,6 +62,12 @@ export const electionSettings = {
     default: `${scaleTimeout(2)}s`,
     help: 'time between attempts to acquire or renew the lease',
   },
+  ONLY_REPLICA: {
+    kind: 'bool',
+    default: 'false',
+    help: 'no other replica could take over, so the leader renews its lease only in every fourth RETRY_PERIOD',
+    isWiring: true,
+  },
   SHARED_ELECTION: {
     kind: 'bool',
     default: 'false',

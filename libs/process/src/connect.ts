@@ -149,7 +149,7 @@ export async function connectElected(
     leaseDurationMs,
     renewDeadlineMs,
     retryPeriodMs: settings.RETRY_PERIOD,
-    isAlone: () => who.servers?.gateways.length === 1,
+    isAlone: () => settings.ONLY_REPLICA || who.servers?.gateways.length === 1,
   };
   const namespace = 'kube-system';
   if (settings.SHARED_ELECTION && !electionGroups.has(process.signal)) {

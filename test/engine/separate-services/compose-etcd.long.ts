@@ -50,7 +50,7 @@ describe('docker-compose.etcd.yml', () => {
     const ask = async (identity: string): Promise<string> => {
       const script = `const [ca, cert, key] = process.argv.slice(1).map((file) => fs.readFileSync('/pki/' + file));
         https.get('https://store-0:${port}/version', { ca, cert, key }, (response) => response.pipe(process.stdout));`;
-      const mount = `--volume=${join(project.directory, 'identities')}:/pki:ro`;
+      const mount = `--volume=${project.keysDirectory}:/pki:ro`;
       const files = ['gateway/ca.crt', `${identity}.crt`, `${identity}.key`];
       // etcd also compares a peer's address with the hosts in its certificate.
       const network = `--network=container:${project.name}-store-1-1`;

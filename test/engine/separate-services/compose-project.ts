@@ -1,17 +1,20 @@
 import { execFile, execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import { freePorts } from '../../tools/free-ports';
 import { kubectlPath } from '../../tools/kubernetes-clients';
+import { readSections } from '../../tools/read-sections';
 import { composeReference } from '../../tools/requirements';
+import { UnprivilegedUser } from '../../tools/unprivileged-user';
 
 const run = promisify(execFile);
 const root = join(__dirname, '../../..');
 const MAX_OUTPUT = 64 << 20;
+const IMAGE = 'nestor:test';
+export const PAGE = 'docs/start/separate-services.md';
 
 export type StoreVariant = 'nestor' | 'etcd';
 
@@ -24,31 +27,41 @@ export interface ContainerState {
   readonly isRunning: boolean;
 }
 
-/** Runs `docker-compose.yml` with separate addresses, ports and directories, so that other clusters can run on the machine. */
+/**
+ * Runs `docker-compose.yml` from a copy of the sources, which belongs to an ordinary user in the group `docker`. It has separate
+ * addresses, ports and directories, so that other clusters can run on the machine.
+ */
 export class ComposeProject {
   readonly id = randomBytes(4).toString('hex');
   readonly name = `nestor-test-${this.id}`;
-  readonly directory = mkdtempSync(join(tmpdir(), 'nestor-compose-'));
+  private readonly user = new UnprivilegedUser({ groups: ['docker'] });
+  readonly directory = this.user.home;
+  readonly clone = join(this.directory, 'nestor');
+  readonly keysDirectory = join(this.clone, '.nestor-compose');
+  /** Does not exist before the start. */
   readonly podDirectory = join(this.directory, 'pods');
+  /** The user's whole PATH. It has no Node. */
+  private readonly programs = join(this.directory, 'programs');
   private env: NodeJS.ProcessEnv = process.env;
 
   constructor(private readonly variant: StoreVariant = 'nestor') {}
 
-  /** Builds the base images and Nestor's image. Takes minutes the first time. */
-  async build(): Promise<void> {
-    const [api, nats] = await freePorts(2);
-    const given = process.env['NODE_IMAGE'] !== undefined && process.env['NATS_IMAGE'] !== undefined;
-    const bases = given ? {} : await baseImages();
+  /** Sets up what the manual asks for: Docker, the clone and the base images. Takes minutes the first time. */
+  async prepare(): Promise<void> {
+    const [api, nats, dashboard] = await freePorts(3);
+    const isGiven = ['NODE_IMAGE', 'NATS_IMAGE', 'POSTGRES_IMAGE'].every((name) => name in process.env);
     this.env = {
       ...process.env,
-      ...bases,
+      ...(isGiven ? {} : await baseImages()),
+      COMPOSE_PROJECT_NAME: this.name,
       NESTOR_BUILD_NETWORK: 'host',
-      NESTOR_IMAGE: 'nestor:test',
-      NESTOR_HOME: join(this.directory, 'identities'),
+      NESTOR_IMAGE: IMAGE,
+      NESTOR_HOME: undefined,
       NESTOR_POD_DIR: this.podDirectory,
       NESTOR_CLUSTER_NAME: this.id,
       NESTOR_API_PORT: String(api),
       NESTOR_NATS_PORT: String(nats),
+      NESTOR_DASHBOARD_PORT: String(dashboard),
       NESTOR_POD_CIDR: '10.61.0.0/16',
       NESTOR_SERVICE_CIDR: '10.62.0.0/16',
       NESTOR_DNS_IP: '10.62.0.10',
@@ -57,11 +70,40 @@ export class ComposeProject {
       this.env['COMPOSE_FILE'] = 'docker-compose.yml:docker-compose.etcd.yml';
       this.env['ETCD_IMAGE'] ??= await this.buildEtcdImage();
     }
-    // Share mounts with the Docker engine. On machines with systemd all mounts are shared already.
-    mkdirSync(this.podDirectory);
-    await run('mount', ['--bind', this.podDirectory, this.podDirectory]);
-    await run('mount', ['--make-shared', this.podDirectory]);
-    await this.compose('build', 'pki');
+    const plugins = join(this.directory, '.docker/cli-plugins');
+    for (const folder of [this.clone, this.programs, plugins]) mkdirSync(folder, { recursive: true });
+    symlinkSync(composeReference(), join(plugins, 'docker-compose'));
+    for (const path of words((await run('which', ['docker', 'curl'])).stdout))
+      symlinkSync(path, join(this.programs, basename(path)));
+    const sources = 'git ls-files -z --cached --others --exclude-standard';
+    const copy = `${sources} | tar --null --files-from=- --ignore-failed-read --create | tar --extract --directory="$0"`;
+    await run('bash', ['-o', 'pipefail', '-c', copy, this.clone], { cwd: root });
+    await run('chown', ['--recursive', `${this.user.uid}:${this.user.uid}`, this.directory]);
+    // So that `up` has to build the image. Its layers stay in the cache.
+    if ((await run('docker', ['images', '--quiet', IMAGE])).stdout !== '')
+      await run('docker', ['rmi', '--force', '--no-prune', IMAGE]);
+  }
+
+  /** Runs a shell script as the user, in the clone. Resolves with its output; rejects if it fails. */
+  async asUser(script: string): Promise<string> {
+    const [program = '', ...args] = this.user.command;
+    const env = ['env', '--unset=DOCKER_CONFIG', `HOME=${this.directory}`, `PATH=${this.programs}`];
+    const options = { cwd: this.clone, env: this.env, maxBuffer: MAX_OUTPUT };
+    const running = run(program, [...args, ...env, '/bin/sh', '-euc', script], options);
+    running.child.stdin?.end();
+    return (await running).stdout;
+  }
+
+  /** Runs the commands of a section of the manual's page, as the user. */
+  follow(heading: string): Promise<string> {
+    const commands = readSections(PAGE).get(heading);
+    if (!commands) throw new Error(`${PAGE} has no commands under ${heading}`);
+    return this.asUser(commands);
+  }
+
+  /** Adds kubectl to the user's PATH. */
+  async installKubectl(): Promise<void> {
+    copyFileSync(await kubectlPath('v36'), join(this.programs, 'kubectl'));
   }
 
   /** Builds an image with this machine's etcd and etcdctl. Resolves with its name. */
@@ -77,7 +119,7 @@ export class ComposeProject {
   }
 
   get kubeconfig(): string {
-    return join(this.directory, 'identities/admin/kubeconfig');
+    return join(this.keysDirectory, 'admin/kubeconfig');
   }
 
   /** Writes a file to the project's temporary directory. */
@@ -87,8 +129,8 @@ export class ComposeProject {
 
   /** Runs Docker Compose. Resolves with its output; rejects if it fails. */
   async compose(...args: string[]): Promise<string> {
-    const options = { cwd: root, env: this.env, maxBuffer: MAX_OUTPUT };
-    const { stdout } = await run(composeReference(), ['--project-name', this.name, ...args], options);
+    const options = { cwd: this.clone, env: this.env, maxBuffer: MAX_OUTPUT };
+    const { stdout } = await run(composeReference(), args, options);
     return stdout;
   }
 
@@ -128,7 +170,9 @@ export class ComposeProject {
     const { services } = parse(text, { merge: true, maxAliasCount: -1 }) as {
       readonly services: Readonly<Record<string, { readonly profiles?: readonly string[] }>>;
     };
-    return Object.keys(services).filter((name) => name !== 'pki' && services[name]?.profiles === undefined);
+    return Object.keys(services).filter(
+      (name) => !['pki', 'wait', 'ready'].includes(name) && services[name]?.profiles === undefined,
+    );
   }
 
   async state(service: string): Promise<ContainerState> {
@@ -186,12 +230,13 @@ export class ComposeProject {
     const { stdout } = await run('docker', ['stats', '--no-stream', '--format', format, ...(await this.containers())]);
     return stdout
       .split('\n')
-      .filter((line) => line !== '' && !line.includes('-pki-'))
+      .filter((line) => line !== '' && !/-(pki|wait)-/.test(line))
       .map((line) => line.replace(`${this.name}-`, '').replace(/-1 /, ' '))
       .sort();
   }
 
-  private async containers(): Promise<string[]> {
+  /** IDs of the project's containers. */
+  async containers(): Promise<string[]> {
     const label = `label=com.docker.compose.project=${this.name}`;
     return words((await run('docker', ['ps', '--all', '--quiet', '--filter', label])).stdout);
   }
@@ -207,24 +252,18 @@ export class ComposeProject {
         (name) => `network ${name}`,
       ),
       ...docker('volume', 'ls', '--quiet', '--filter', `name=${this.id}`).map((name) => `volume ${name}`),
-      ...readdirSync(this.podDirectory).map((name) => `file ${name}`),
+      ...(existsSync(this.podDirectory) ? [`directory ${this.podDirectory}`] : []),
+      ...readdirSync(this.keysDirectory).map((name) => `keys ${name}`),
       ...words(execFileSync('nft', ['list', 'tables'], { encoding: 'utf8' }))
         .filter((word) => word.includes(this.id))
         .map((table) => `packet filter rules ${table}`),
     ];
   }
 
-  /** Removes the project and its pods, as described in docs/internals/separate-services.md. */
-  async remove(): Promise<void> {
-    await this.compose('stop');
-    await this.compose('run', '--rm', 'purge');
-    await this.compose('down', '--volumes');
-  }
-
-  /** Removes the temporary directory and its mount. */
+  /** Removes the project, its pods and the user's files. */
   async dispose(): Promise<void> {
-    await run('umount', ['--recursive', '--lazy', this.podDirectory]);
-    rmSync(this.directory, { recursive: true, force: true });
+    await this.follow('Remove');
+    this.user.remove();
   }
 }
 

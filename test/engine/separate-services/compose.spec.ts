@@ -1,39 +1,70 @@
 /** @needs root docker debootstrap docker-compose alone */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { sendRequest } from '#http';
 import { type AdvisedUser, expectAdviceWorks, parseProblems } from '../../tools/advice';
 import { eventually } from '../../tools/eventually';
-import { hello, useHelloCluster } from './hello-cluster';
+import { PAGE } from './compose-project';
+import { hello, PATIENCE_MS, useHelloCluster } from './hello-cluster';
 
 describe('docker-compose.yml', () => {
   const { project, kubectl, names, expectToSurviveKill } = useHelloCluster();
 
   it('has only healthy services, and a pod range for each node', async () => {
-    const services = project.services();
-    await eventually(async () => {
-      const states = await project.states();
-      for (const service of services) {
-        // The NATS image has no program for a health check.
-        const wanted = service.startsWith('nats') ? {} : { health: 'healthy' };
-        expect([service, states.get(service)]).toEqual([
-          service,
-          expect.objectContaining({ isRunning: true, ...wanted }),
-        ]);
-      }
-    }, 90_000);
+    const states = await project.states();
+    for (const service of project.services()) {
+      // The services of other images have no health check.
+      const wanted = /^(nats|postgres)/.test(service) ? {} : { health: 'healthy' };
+      expect([service, states.get(service)]).toEqual([
+        service,
+        expect.objectContaining({ isRunning: true, ...wanted }),
+      ]);
+    }
     process.stdout.write(`bench: compose, memory: ${(await project.memory()).join(', ')}\n`);
     const cidrs = await kubectl('get', 'nodes', '-o', 'jsonpath={.items[*].spec.podCIDR}');
     expect(cidrs.split(' ').sort()).toEqual(['10.61.0.0/24', '10.61.1.0/24']);
   }, 300_000);
 
   it('confines all services but the node agents', async () => {
-    for (const [service, { pid }] of await project.states()) {
-      if (service.startsWith('node-agent') || service === 'pki') continue;
+    for (const [service, { pid, isRunning }] of await project.states()) {
+      if (service.startsWith('node-agent') || !isRunning) continue;
+      const uid = service === 'postgres' ? expect.not.stringMatching(/^0$/) : '1000';
       const status = readFileSync(`/proc/${pid}/status`, 'utf8');
       expect([service, /^CapEff:\t(.*)$/m.exec(status)?.[1]]).toEqual([service, '0000000000000000']);
-      expect([service, /^Uid:\t(\d+)/m.exec(status)?.[1]]).toEqual([service, '1000']);
+      expect([service, /^Uid:\t(\d+)/m.exec(status)?.[1]]).toEqual([service, uid]);
       expect([service, /^NoNewPrivs:\t(\d)/m.exec(status)?.[1]]).toEqual([service, '1']);
     }
+  });
+
+  it('prints a kubeconfig, a curl command and a link to the dashboard, which all work', async () => {
+    const info = await project.follow('Connect');
+    const [exports = '', , curl = '', link = ''] = Array.from(info.matchAll(/^ {2}(.*)$/gm), ([, line]) => line);
+    const withoutVariableParts = (text: string): string => text.replaceAll(/:\d+|code=.*/g, '');
+    expect(withoutVariableParts(readFileSync(join(project.clone, PAGE), 'utf8'))).toContain(withoutVariableParts(info));
+    expect(await project.asUser(`${exports}; kubectl get nodes`)).toContain('node-1');
+    expect(JSON.parse(await project.asUser(curl))).toMatchObject({ kind: 'NodeList', items: [{}, {}] });
+    const { origin, hash } = new URL(link);
+    const { text } = await sendRequest(`${origin}/api/session`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ code: hash.replace('#code=', '') }),
+      ca: readFileSync(join(project.keysDirectory, 'admin/ca.crt')),
+      timeoutMs: PATIENCE_MS,
+    });
+    expect(text).toContain('kubernetes-admin');
+  });
+
+  it('runs commands of nestor for a user without Node, also on files of the clone', async () => {
+    expect(await project.follow('Status')).toContain('The cluster reports no problem');
+    expect(await project.asUser('docker compose run --rm nestor check -f examples/hello')).toContain(
+      'No problems found in 3 objects',
+    );
+  });
+
+  it('saves a snapshot of the store', async () => {
+    await project.follow('Backup');
+    expect(readFileSync(join(project.clone, 'snapshot')).includes('deployments/default/hello')).toBe(true);
   });
 
   it('lists both gateways in default/kubernetes', async () => {
@@ -121,9 +152,10 @@ describe('docker-compose.yml', () => {
     }
   });
 
-  it('leaves no resources after the documented removal', async () => {
+  it('leaves nothing after the removal, also of a profile', async () => {
+    await project.compose('--profile=dashboard', '--profile=federation', 'create', '--no-recreate', 'federation');
     expect(project.leftovers()).not.toEqual([]);
-    await project.remove();
+    await project.follow('Remove');
     expect(project.leftovers()).toEqual([]);
     await expect(hello()).rejects.toThrow('fetch failed');
   }, 300_000);

@@ -1,14 +1,11 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { eventually } from '../../tools/eventually';
 import { RawApi } from '../../tools/raw-api';
 import { ComposeProject, type StoreVariant } from './compose-project';
 
-const NODE_PORT = 30_961;
 /** Time limit of requests. A shorter one could fail just because the machine is busy. */
 export const PATIENCE_MS = 10_000;
-const example = join(__dirname, '../../../examples/hello/hello.yaml');
-const url = `http://127.0.0.1:${NODE_PORT}`;
+/** The node port of examples/hello. */
+const url = 'http://127.0.0.1:30080';
 
 /** Repeats a request until `stop` is called. Records all failures, and the longest time without a successful response. */
 export function poll(ask: () => Promise<unknown>): {
@@ -64,29 +61,22 @@ export function useHelloCluster(variant?: StoreVariant) {
   };
 
   beforeAll(async () => {
-    await project.build();
+    await project.prepare();
     const start = Date.now();
-    await project.compose('up', '--detach', '--no-build');
-    await eventually(
-      () => kubectl('wait', '--for=condition=Ready', 'node/node-0', 'node/node-1', '--timeout=60s'),
-      240_000,
-    ).catch(async (error: unknown) => {
+    await project.follow('Start').catch(async (error: unknown) => {
       process.stdout.write(await project.compose('logs', '--tail=10'));
       throw error;
     });
     // Print the duration, so that regressions are visible in the log.
-    process.stdout.write(`bench: compose, from up to two nodes Ready: ${((Date.now() - start) / 1000).toFixed(1)} s\n`);
-    const manifest = join(project.directory, 'hello.yaml');
-    // Another cluster on this machine may use the port of the example.
-    const text = readFileSync(example, 'utf8').replace('nodePort: 30080', `nodePort: ${NODE_PORT}`);
-    project.write('hello.yaml', text);
-    await kubectl('apply', '-f', manifest);
-    await kubectl('rollout', 'status', 'deployment/hello', '--timeout=90s');
+    process.stdout.write(`bench: compose, up with the build: ${((Date.now() - start) / 1000).toFixed(1)} s\n`);
+    // Without retries, because `up` must return only when pods can run.
+    const ready = 'jsonpath={.items[*].status.conditions[?(@.type=="Ready")].status}';
+    expect(await kubectl('get', 'nodes', '-o', ready)).toBe('True True');
+    await kubectl('run', 'first', '--image=nestor.local/node', '--dry-run=server');
+    await project.installKubectl();
+    expect(await project.follow('Run an application')).toContain('Hello from Nestor');
   }, 900_000);
-  afterAll(async () => {
-    await project.remove();
-    await project.dispose();
-  }, 300_000);
+  afterAll(() => project.dispose(), 300_000);
 
   /** Kills a service. The pods must answer every request meanwhile, and the cluster must scale them afterwards. */
   const expectToSurviveKill = async (service: string): Promise<void> => {

@@ -25,6 +25,7 @@ interface Flags {
   readonly endpoints?: unknown;
 }
 
+const selectingFlags = ['dataDir', 'name', 'context', 'kubeconfig'];
 const actsOnServer = /^(server .*|upgrade)$/;
 /** Commands that must stay away from a server's directory. */
 const changesDirectory = /^(up|down|snapshot \w+|node (join|reset)|store (trio|snapshot restore))$/;
@@ -63,6 +64,9 @@ export async function selectCluster(command: Command): Promise<void> {
 async function selectByFlags(command: Command, path: string): Promise<boolean> {
   const { name, context, kubeconfig } = command.opts<Flags>();
   const isGiven = (option: string): boolean => command.getOptionValueSource(option) === 'cli';
+  const fromEnvironment = process.env['NESTOR_KUBECONFIG'];
+  if (fromEnvironment && hasOption(command, '--kubeconfig') && !selectingFlags.some(isGiven))
+    command.setOptionValue('kubeconfig', fromEnvironment);
   if (isGiven('dataDir') && isGiven('name'))
     command.error('error: --name and --data-dir both select a cluster; give only one of them');
   const isDirectoryGiven = isGiven('dataDir') || isGiven('name');

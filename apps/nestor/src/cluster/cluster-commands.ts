@@ -106,7 +106,9 @@ export function addClusterCommands(root: Command): void {
     .addOption(dataDir())
     .option('--path', 'print the path of the file instead of its content', false)
     .action(lazyCommand(async () => (await import('./kubeconfig.js')).printKubeconfig));
-  root
-    .command('serve-container', { hidden: true })
-    .action(lazyCommand(async () => (await import('../../../local/index.js')).serveContainer));
+  const local = () => import('../../../local/index.js');
+  const internal = (usage: string): Command => root.command(usage, { hidden: true });
+  internal('serve-container').action(lazyCommand(async () => (await local()).serveContainer));
+  internal('wait-for-nodes <names...>').action(lazyCommand(async () => (await local()).waitUntilPodsCanRun));
+  internal('remove-services <keys>').action(lazyCommand(async () => (await local()).removeServices));
 }

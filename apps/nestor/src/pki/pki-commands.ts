@@ -24,6 +24,7 @@ export function addPkiCommands(pki: Command): void {
     .option('--nats-mount <directory>', 'path at which NATS has its folder mounted, if different')
     .option('--nats-port <port>', 'listen port of NATS (default: 4222)', integer(1, 65535))
     .option('--owner <id>', 'user and group ID that own the folders of the components', integer(0, 2 ** 31))
+    .option('--admin-owner <id>', 'another owner for the folder admin: an ID, or a path whose owner it is')
     .addHelpText(
       'after',
       '\nRun it again to renew certificates that are about to expire. Running components load the new ones within a minute.\nOptions that you leave out keep their values. Only --nats-mount, --nats-port and --nats-route rewrite nats.conf,\nwhich discards your edits except for the ping_interval of a mesh.',

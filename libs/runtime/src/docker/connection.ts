@@ -2,7 +2,7 @@ import { ensureLocalImages, type LocalImageProgress } from '../local-image';
 import { Engine } from './engine';
 import { engineName } from './engine-version';
 import { findWriters, setPaused } from './pause-containers';
-import { type Leftover, purgeCluster, removeLocalImages } from './purge-cluster';
+import { type Leftover, purgeCluster, purgeComposeProject, removeLocalImages } from './purge-cluster';
 
 /** Work on an engine that belongs to no node. Rejects with `RuntimeError`: `unavailable` when the engine does not respond. */
 export interface DockerConnection {
@@ -12,6 +12,8 @@ export interface DockerConnection {
   ensureLocalImages(progress?: LocalImageProgress): Promise<void>;
   /** Removes a cluster's containers and networks. May be repeated. Resolves with what the engine refuses to remove. */
   purgeCluster(cluster: string): Promise<readonly Leftover[]>;
+  /** Like `purgeCluster`, for the Compose project of a container, with its volumes. Keeps that container. */
+  purgeComposeProject(containerId: string): Promise<readonly Leftover[]>;
   /**
    * Removes the images of `nestor.local/` unless some cluster has containers on the engine. Runtimes create them again when they
    * need them.
@@ -31,6 +33,7 @@ export function connectToDocker(): DockerConnection {
     version: () => engine.version().then((version) => `${engineName(version)} ${version.Version}`),
     ensureLocalImages: (progress) => engine.call((docker) => ensureLocalImages(docker, progress), 'create-failed'),
     purgeCluster: (cluster) => engine.call((docker) => purgeCluster(docker, cluster), 'create-failed'),
+    purgeComposeProject: (id) => engine.call((docker) => purgeComposeProject(docker, id), 'create-failed'),
     removeLocalImages: () => engine.call((docker) => removeLocalImages(docker), 'create-failed'),
     findWriters: (cluster, isProtected) =>
       engine.call((docker) => findWriters(docker, cluster, isProtected), 'create-failed'),

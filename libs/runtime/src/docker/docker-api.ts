@@ -198,6 +198,11 @@ export class DockerApi {
     return (await this.docker.getVolume(name).inspect()).Mountpoint;
   }
 
+  async listVolumeNames(query: Filtered): Promise<string[]> {
+    const { Volumes } = await this.docker.listVolumes(query as object);
+    return (Volumes ?? []).map(({ Name }) => Name);
+  }
+
   async createVolume(Name: string, Labels: Readonly<Record<string, string>>): Promise<void> {
     await this.docker.createVolume(split({}, { Name, Labels }));
   }

@@ -8,6 +8,8 @@ import { type DockerApi } from './docker-api';
 import { ignoreNotFound, messageOf, statusOf } from './errors';
 import { keys } from './labels';
 
+const COMPOSE_PROJECT = 'com.docker.compose.project';
+
 /** Something that the engine refuses to remove. */
 export interface Leftover {
   /** `network nestor-demo` */
@@ -25,24 +27,56 @@ export interface Leftover {
 export async function purgeCluster(docker: DockerApi, cluster: string): Promise<readonly Leftover[]> {
   const filters = { label: [`${keys.cluster}=${cluster}`] };
   const containers = await docker.listContainers({ all: true, filters });
-  const remove = ({ Id, Names: [name = Id] }: ContainerInfo): Promise<readonly Leftover[]> => {
-    const shortName = name.replace(/^\//, '');
-    const command = `docker rm --force --volumes ${shortName}`;
-    return attempt(docker.removeContainer(Id), `container ${shortName}`, async () => command);
-  };
+  const remove = (container: ContainerInfo): Promise<readonly Leftover[]> => removeContainer(docker, container);
   const isSandbox = ({ Labels }: ContainerInfo): boolean => Labels[keys.type] === 'podsandbox';
   // Podman refuses to remove a sandbox before its containers.
   const leftovers = [
     ...(await Promise.all(containers.filter((container) => !isSandbox(container)).map(remove))),
     ...(await Promise.all(containers.filter(isSandbox).map(remove))),
   ];
-  const removed = new Set(containers.map(({ Id }) => Id));
-  for (const { Id, Name } of await docker.listNetworks({ filters })) {
-    const removal = removeNetwork(docker, Id, removed);
-    leftovers.push(await attempt(removal, `network ${Name}`, () => networkCommand(docker, Id, Name)));
-  }
+  leftovers.push(await removeNetworks(docker, filters, containers));
   for (const place of await cgroupTree(cgroupOf(cluster))) await removeIfEmpty(place);
   return leftovers.flat();
+}
+
+/**
+ * Removes the containers, networks and volumes of the Compose project that a container belongs to, except that container. May be repeated.
+ * @returns what the engine refuses to remove; everything else is gone
+ */
+export async function purgeComposeProject(docker: DockerApi, keptId: string): Promise<readonly Leftover[]> {
+  const project = (await docker.inspectContainer(keptId)).Config.Labels[COMPOSE_PROJECT];
+  if (project === undefined) throw new Error(`the container ${keptId} belongs to no Compose project`);
+  const filters = { label: [`${COMPOSE_PROJECT}=${project}`] };
+  const containers = (await docker.listContainers({ all: true, filters })).filter(({ Id }) => Id !== keptId);
+  const leftovers = await Promise.all(containers.map((container) => removeContainer(docker, container)));
+  leftovers.push(await removeNetworks(docker, filters, containers));
+  for (const name of await docker.listVolumeNames({ filters })) {
+    // Unlike for containers, a conflict does not mean that the removal is in progress: the volume is in use.
+    const refusal = await docker.removeVolume(name).catch((error: unknown) => messageOf(error));
+    if (refusal !== undefined)
+      leftovers.push([{ name: `volume ${name}`, reason: refusal, command: `docker volume rm ${name}` }]);
+  }
+  return leftovers.flat();
+}
+
+function removeContainer(docker: DockerApi, { Id, Names: [name = Id] }: ContainerInfo): Promise<readonly Leftover[]> {
+  const shortName = name.replace(/^\//, '');
+  const command = `docker rm --force --volumes ${shortName}`;
+  return attempt(docker.removeContainer(Id), `container ${shortName}`, async () => command);
+}
+
+async function removeNetworks(
+  docker: DockerApi,
+  filters: { readonly label: readonly string[] },
+  removedContainers: readonly ContainerInfo[],
+): Promise<readonly Leftover[]> {
+  const removed = new Set(removedContainers.map(({ Id }) => Id));
+  const leftovers: Leftover[] = [];
+  for (const { Id, Name } of await docker.listNetworks({ filters })) {
+    const removal = removeNetwork(docker, Id, removed);
+    leftovers.push(...(await attempt(removal, `network ${Name}`, () => networkCommand(docker, Id, Name))));
+  }
+  return leftovers;
 }
 
 async function attempt(

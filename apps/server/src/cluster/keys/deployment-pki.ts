@@ -52,6 +52,8 @@ export interface DeploymentPkiOptions {
   readonly keepsNatsConfig?: boolean;
   /** User and group ID that own the folders of the components. Default: the current user. */
   readonly owner?: number;
+  /** Replaces `owner` for the directory itself and for the folder `admin`. */
+  readonly adminOwner?: number;
 }
 
 /** Components with a certificate for the bus under their own name. */
@@ -116,6 +118,7 @@ export async function ensureDeploymentPki(options: DeploymentPkiOptions): Promis
       'bus-account.seed': bus.accountSeed,
     },
     admin: {
+      ...identified('admin'),
       kubeconfig: kubeconfig({ server: options.server, caPem: ca, credentials: of('admin') }),
     },
   };
@@ -125,9 +128,11 @@ export async function ensureDeploymentPki(options: DeploymentPkiOptions): Promis
     folders[name] = { ...identified(name), ...Object.fromEntries(copies) };
   }
   for (const node of options.nodes) folders[`node-${node}`] = identified(`node-${node}`);
-  for (const [name, files] of Object.entries(folders)) await writeFolder(join(directory, name), files, options.owner);
-  // The owner must be able to open the directory to read the kubeconfig. `authority` keeps its owner.
-  if (options.owner !== undefined && !isShared) await chown(directory, options.owner, options.owner);
+  const { owner, adminOwner = owner } = options;
+  for (const [name, files] of Object.entries(folders))
+    await writeFolder(join(directory, name), files, name === 'admin' ? adminOwner : owner);
+  // The administrator must be able to open the directory to read the kubeconfig. `authority` keeps its owner.
+  if (adminOwner !== undefined && !isShared) await chown(directory, adminOwner, adminOwner);
   return pki.issued;
 }
 

@@ -23,6 +23,8 @@ export interface EarlierOptions {
   readonly natsPingInterval?: string;
   readonly hasNatsConfig?: boolean;
   readonly owner?: number;
+  /** The user ID of the folder `admin`, if it differs from `owner`. */
+  readonly adminOwner?: string;
 }
 
 interface Issued {
@@ -49,7 +51,8 @@ export async function readEarlierOptions(directory: string): Promise<EarlierOpti
   const serviceAddress = gateway.find((host) => isIP(host) !== 0);
   const isOwnName = (host: string): boolean => /^kubernetes(\.default(\.svc(\..+)?)?)?$/.test(host);
   const admin = join(directory, 'admin');
-  const { uid } = existsSync(admin) ? await stat(admin) : {};
+  const adminUid = await ownerOf(admin);
+  const uid = (await ownerOf(join(directory, 'gateway'))) ?? adminUid;
   return {
     gatewayHost: gateway.filter((host) => host !== serviceAddress && !isOwnName(host)),
     serviceAddress,
@@ -60,6 +63,7 @@ export async function readEarlierOptions(directory: string): Promise<EarlierOpti
     node: inUse.filter(({ user }) => user.startsWith('system:node:')).map(({ name }) => name.slice('node-'.length)),
     server: readClusterInfo((await textOf(join(admin, 'kubeconfig'))) ?? '')?.server,
     owner: uid === process.getuid?.() ? undefined : uid,
+    adminOwner: adminUid === uid ? undefined : adminUid?.toString(),
     ...natsOptionsOf(await textOf(join(directory, 'nats', 'nats.conf'))),
   };
 }
@@ -86,6 +90,10 @@ function natsOptionsOf(config: string | undefined): EarlierOptions {
     natsMount: /cert_file: "(.*)\/tls\.crt"/.exec(config)?.[1],
     natsRoute: [...config.matchAll(/nats(?:-route)?:\/\/\[?([\w.:-]+?)\]?:\d+(?![\w.:\]])/g)].map(([, host]) => host!),
   };
+}
+
+async function ownerOf(path: string): Promise<number | undefined> {
+  return existsSync(path) ? (await stat(path)).uid : undefined;
 }
 
 async function textOf(file: string): Promise<string | undefined> {

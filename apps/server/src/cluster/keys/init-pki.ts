@@ -1,5 +1,7 @@
+import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { serverPorts } from '#cluster';
+import { UserError } from '#machinery';
 import { nthAddress } from '#network';
 import { ensureDeploymentPki } from './deployment-pki';
 import { type EarlierOptions, readEarlierOptions } from './earlier-options';
@@ -8,6 +10,8 @@ import { type EarlierOptions, readEarlierOptions } from './earlier-options';
 interface PkiInitOptions extends Omit<EarlierOptions, 'serviceAddress' | 'hasNatsConfig' | 'natsPingInterval'> {
   readonly directory: string;
   readonly serviceCidr?: string;
+  /** A user ID, or a path whose owner it is. */
+  readonly adminOwner?: string;
 }
 
 /**
@@ -39,7 +43,16 @@ export async function initPki(given: PkiInitOptions): Promise<readonly string[]>
     natsMonitor: '127.0.0.1:8222',
     keepsNatsConfig: earlier.hasNatsConfig === true && !changesNats,
     owner: options.owner,
+    adminOwner: options.adminOwner === undefined ? undefined : resolveAdminOwner(options.adminOwner),
   });
+}
+
+/** A path of root selects nobody, because root can read the files of any owner. */
+function resolveAdminOwner(idOrPath: string): number | undefined {
+  if (/^\d+$/.test(idOrPath)) return Number(idOrPath);
+  const uid = statSync(idOrPath, { throwIfNoEntry: false })?.uid;
+  if (uid === undefined) throw new UserError(`--admin-owner ${idOrPath} is neither a user ID nor an existing path`);
+  return uid === 0 ? undefined : uid;
 }
 
 /** The earlier URL, unless the gateways have lost its host. */
