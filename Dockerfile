@@ -29,7 +29,8 @@ COPY libs/protocols libs/protocols
 RUN node scripts/prepare.mjs --light --generate-only
 COPY libs libs
 COPY apps apps
-RUN node scripts/prepare.mjs --light && find dist -name '*.pl' -exec chmod a+r {} +
+# V8's code cache would cost each build about as much time as it saves one start of all services.
+RUN NESTOR_QUICK_BUILD=true node scripts/prepare.mjs --light && find dist -name '*.pl' -exec chmod a+r {} +
 
 FROM ${NODE_IMAGE}
 # Programs with which node agents set packet filters, routes and mounts. If the base image has them, the build needs no Debian mirror.

@@ -5,9 +5,11 @@ import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join, posix } from 'node:path';
+import { dirname, join, posix, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, transform } from 'esbuild';
+import { files, isQuickBuild } from './steps.mjs';
+import { readInputs } from './third-party.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 /** `--cache [folder]` only compiles a bundle that exists, by default the one of this checkout. */
@@ -100,13 +102,44 @@ async function buildUsedZod() {
   return outputFiles[0].text;
 }
 
+/**
+ * SWC's output is so regular that a search finds its imports, in a fraction of the time that esbuild takes to parse it.
+ * @returns our modules that the entries need, by their paths in the project. Imports of packages have no `path` yet
+ */
+function findOwnModules(entries) {
+  const existing = new Set(Array.from(files(dist), inProject));
+  const modules = {};
+  const paths = new Set(entries.map((path) => `dist/${path}`));
+  for (const path of paths) {
+    const text = readFileSync(join(root, path), 'utf8');
+    const names = new Set(Array.from(text.matchAll(/(?<![\w.])require\(["']([^"']+)["']\)/g), ([, name]) => name));
+    const imports = Array.from(names, (original) => ({ original, path: resolveOwn(path, original, existing) }));
+    for (const one of imports) if (one.path !== undefined) paths.add(one.path);
+    modules[path] = { imports: imports.filter((one) => one.path !== undefined || isPackage(one.original)) };
+  }
+  return modules;
+}
+
+const inProject = (path) => relative(root, path).replaceAll(sep, '/');
+const isPackage = (name) => !/^[.#]/.test(name);
+
+/** Undefined for a package, and for a name that only stands in a string or a comment. */
+function resolveOwn(importer, name, existing) {
+  if (isPackage(name)) return undefined;
+  const base = name.startsWith('#') ? `dist/libs/${name.slice(1)}` : posix.join(posix.dirname(importer), name);
+  return [base, `${base}.js`, posix.join(base, 'index.js')].find((candidate) => existing.has(candidate));
+}
+
 /** @returns the modules that the entries need, by their paths in the project, with their imports */
 async function findModules(entries) {
+  const own = findOwnModules(entries);
+  const ofPackages = Object.values(own).flatMap(({ imports }) => imports.filter(({ path }) => path === undefined));
+  const names = new Set(ofPackages.map(({ original }) => original));
   const { metafile } = await build({
     ...common,
     absWorkingDir: root,
     write: false,
-    stdin: { contents: entries.map((path) => `require('./${path}');`).join(''), resolveDir: dist, sourcefile: 'all' },
+    stdin: { contents: [...names].map((name) => `require('${name}');`).join(''), resolveDir: dist, sourcefile: 'all' },
     bundle: true,
     metafile: true,
     plugins: [
@@ -115,8 +148,10 @@ async function findModules(entries) {
       { name: 'zod', setup: ({ onLoad }) => onLoad({ filter: zodEntry }, () => ({ contents: '' })) },
     ],
   });
-  delete metafile.inputs['dist/all'];
-  return metafile.inputs;
+  const { 'dist/all': all, ...packages } = metafile.inputs;
+  const resolved = new Map(all.imports.map((one) => [one.original ?? one.path, one]));
+  for (const one of ofPackages) Object.assign(one, resolved.get(one.original));
+  return { ...packages, ...own };
 }
 
 /** @returns the code of a file as CommonJS */
@@ -193,14 +228,14 @@ async function buildPart(paths, modules, numbers) {
     return `[${names},${imported},function(exports,require,module,__dist){//! ${path}\n${code}\n}],\n`;
   };
   const definitions = await Promise.all(paths.map(define));
-  const isOwn = paths[0].startsWith('dist/');
-  const input = `[${definitions.join('')}];\n${isOwn ? inputMapComment(paths, definitions) : ''}`;
+  const hasMap = paths[0].startsWith('dist/') && !isQuickBuild;
+  const input = `[${definitions.join('')}];\n${hasMap ? inputMapComment(paths, definitions) : ''}`;
   // Short lines, so that a crash does not print the whole part.
-  const options = { ...common, minifyWhitespace: true, lineLimit: 120, sourcemap: isOwn, sourcesContent: false };
+  const options = { ...common, minifyWhitespace: true, lineLimit: 120, sourcemap: hasMap, sourcesContent: false };
   const { code, map } = await transform(input, options);
   if (!code.startsWith('['))
     throw new Error(`${partOf(paths[0])} needs more than Node 20 offers: ${code.slice(0, 200)}`);
-  return isOwn ? { code: `${code}//# sourceMappingURL=${posix.basename(partOf(paths[0]))}.js.map\n`, map } : { code };
+  return hasMap ? { code: `${code}//# sourceMappingURL=${posix.basename(partOf(paths[0]))}.js.map\n`, map } : { code };
 }
 
 async function writeBundle() {
@@ -246,6 +281,15 @@ function writeByHash(content, extension) {
 
 function writeContents(contents) {
   writeFileSync(join(output, 'contents.json'), JSON.stringify(contents));
+}
+
+/** Docker needs seconds to copy these files. Threads do not use the bundle, so their programs stay, with all that they import. */
+function removeBundledFiles() {
+  const compiled = [...files(join(dist, 'apps'), join(dist, 'libs'))].map(inProject);
+  const threads = compiled.filter((path) => path.endsWith('-thread.js')).map((path) => posix.relative('dist', path));
+  const kept = findOwnModules([...threads, ...programs]);
+  const bundled = readInputs('bundle').filter((path) => path.startsWith('dist/') && !(path in kept));
+  for (const path of bundled) rmSync(join(root, path));
 }
 
 function redirectPrograms() {
@@ -316,6 +360,15 @@ async function writeCache() {
   writeContents({ ...bundle.contents, cacheFile: writeByHash(Buffer.concat(codes), `${process.arch}.cache`) });
 }
 
+/** This process has compiled other code already. */
+function writeCacheInFreshProcess() {
+  const { status, stderr } = spawnSync(process.execPath, [fileURLToPath(import.meta.url), '--cache'], {
+    encoding: 'utf8',
+  });
+  if (status !== 0) throw new Error(`cannot compile the bundle:\n${stderr}`);
+  process.stderr.write(stderr);
+}
+
 if (process.argv.includes('--cache')) {
   await writeCache();
   process.exit(0);
@@ -324,10 +377,6 @@ if (process.argv.includes('--cache')) {
 // The programs in `dist` then load the bundle. Bundled once more, they would load themselves.
 if (existsSync(output)) throw new Error('dist is bundled already: run `npm run build`');
 await writeBundle();
-// In another process, which has compiled nothing else yet.
-const { status, stderr } = spawnSync(process.execPath, [fileURLToPath(import.meta.url), '--cache'], {
-  encoding: 'utf8',
-});
-if (status !== 0) throw new Error(`cannot compile the bundle:\n${stderr}`);
-process.stderr.write(stderr);
+if (!isQuickBuild) writeCacheInFreshProcess();
 redirectPrograms();
+if (isQuickBuild) removeBundledFiles();

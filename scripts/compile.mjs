@@ -3,7 +3,7 @@
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { transformFile } from '@swc/core';
-import { files, root } from './steps.mjs';
+import { files, isQuickBuild, root } from './steps.mjs';
 
 const { exclude, $schema: _, ...options } = JSON.parse(readFileSync(join(root, '.swcrc'), 'utf8'));
 const withSlashes = (path) => path.replaceAll(sep, '/');
@@ -25,7 +25,9 @@ async function compile(path) {
   mkdirSync(dirname(target), { recursive: true });
   if (path.endsWith('.pl')) return copyFileSync(source, target);
   const sourceFileName = withSlashes(relative(dirname(target), source));
-  const { code, map } = await transformFile(source, { ...optionsFor(source), swcrc: false, sourceFileName });
+  const own = { swcrc: false, sourceFileName, sourceMaps: !isQuickBuild };
+  const { code, map } = await transformFile(source, { ...optionsFor(source), ...own });
+  if (isQuickBuild) return writeFileSync(target, code);
   writeFileSync(target, `${code}\n//# sourceMappingURL=${basename(target)}.map`);
   writeFileSync(`${target}.map`, map);
 }

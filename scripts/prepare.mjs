@@ -13,7 +13,7 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { install } from './install.mjs';
 import { bundleInBackground, pendingFile, waitForBundle } from './pending-bundle.mjs';
-import { digest, files, isDone, once, reportFailure, root, run } from './steps.mjs';
+import { digest, files, isDone, isQuickBuild, once, reportFailure, root, run } from './steps.mjs';
 import { describeThirdParty, readInputs } from './third-party.mjs';
 import { lockCheckout, waitForBuild, waitForTestRuns } from './turns.mjs';
 
@@ -58,7 +58,7 @@ function listSources() {
 function describeCodeStep(sources) {
   const builders = ['.swcrc', 'scripts/compile.mjs', 'scripts/bundle.mjs'].map(at);
   // The compiled code in `dist` is only valid for one version of Node.
-  const key = `${process.version} ${digest([...sources, ...builders], false)} ${digest([lock], true)}`;
+  const key = `${process.version} ${isQuickBuild} ${digest([...sources, ...builders], false)} ${digest([lock], true)}`;
   return ['build', key, [at('dist')]];
 }
 
