@@ -1,13 +1,15 @@
-// Measures how long a user's requests take while 10,000 pods start on 200 simulated nodes, and what each pod costs.
+// Measures how long a user's requests take while 10,000 pods start on 200 simulated nodes, and what each pod costs: in one process, and in separate
+// services if nats-server is in the PATH.
 //
 //   KUBE_APISERVER           path of a kube-apiserver to compare with, beside kube-controller-manager and kube-scheduler; needs etcd in the PATH
 //   BENCH_REFERENCE          the bin/nestor of another version to compare with
 //   BENCH_NODES, BENCH_PODS  other sizes
+import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { table } from './api/report.mjs';
 import { startNestor } from './api/servers.mjs';
-import { startControlPlane } from './burst/upstream.mjs';
-import { deployment } from './cluster.mjs';
+import { startSeparateServices, startUpstreamControlPlane } from './burst/control-planes.mjs';
+import { deployment, report } from './cluster.mjs';
 
 const { BENCH_NODES = '200', BENCH_PODS = '10000', BENCH_REFERENCE, KUBE_APISERVER } = process.env;
 const nodes = Number(BENCH_NODES);
@@ -63,13 +65,26 @@ async function measure(cluster) {
   }
 }
 
-const figures = await measure(await startNestor(undefined, undefined, nodes));
+const own = { 'one process': await measure(await startNestor(undefined, undefined, nodes)) };
+if (spawnSync('nats-server', ['--version']).error === undefined)
+  own['separate services'] = await measure(await startSeparateServices(nodes));
+else process.stdout.write('SKIPPED: the separate services need nats-server\n');
 const peers = {};
 if (BENCH_REFERENCE) peers.reference = await measure(await startNestor(undefined, BENCH_REFERENCE, nodes));
-if (KUBE_APISERVER) peers.upstream = await measure(await startControlPlane(KUBE_APISERVER, nodes));
-const rows = Object.entries(figures).map(([what, value]) => [
-  what,
-  value.toFixed(1),
-  ...Object.values(peers).flatMap((peer) => [peer[what].toFixed(1), (value / peer[what]).toFixed(2)]),
-]);
-process.stdout.write(table(['', 'Nestor', ...Object.keys(peers).flatMap((name) => [name, 'ratio'])], rows));
+if (KUBE_APISERVER) peers.upstream = await measure(await startUpstreamControlPlane(KUBE_APISERVER, nodes));
+for (const [name, figures] of Object.entries(own)) {
+  const rows = Object.entries(figures).map(([what, value]) => [
+    what,
+    value.toFixed(1),
+    ...Object.values(peers).flatMap((peer) => [peer[what].toFixed(1), (value / peer[what]).toFixed(2)]),
+  ]);
+  process.stdout.write(`${table(['', name, ...Object.keys(peers).flatMap((peer) => [peer, 'ratio'])], rows)}\n`);
+}
+const ready = 'all pods are ready (s)';
+if (peers.upstream && own['separate services'])
+  report(
+    'separate services: all pods are ready',
+    own['separate services'][ready],
+    Math.round(peers.upstream[ready] / 2),
+    's',
+  );

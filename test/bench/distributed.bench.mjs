@@ -1,9 +1,8 @@
 // Compares a cluster whose components are separate processes, connected by NATS with mutual TLS, with a cluster in one process.
-// Both have their store on disk and 4 simulated nodes. Also measures the start time of docker-compose.yml.
+// Both have their store on disk and 4 simulated nodes.
 import { spawnSync } from 'node:child_process';
 import { Api } from './distributed/api.mjs';
 import { startOneProcess, startProcesses } from './distributed/clusters.mjs';
-import { composeStart } from './distributed/compose.mjs';
 import { eventsPerSecond, podsPerSecond, reaction } from './distributed/measures.mjs';
 
 /** The maximum ratio between separate processes and one process. */
@@ -61,10 +60,4 @@ if (spawnSync('nats-server', ['--version']).status !== 0) {
       `  ${name.padEnd(44)} ${idle.toFixed(0).padStart(8)} MB idle, ${now.toFixed(0)} MB in the end\n`,
     );
   }
-}
-const seconds = await composeStart();
-if (seconds !== undefined) {
-  process.stdout.write(
-    `${'docker-compose up to two nodes that are ready'.padEnd(46)} ${seconds.toFixed(1).padStart(8)} s\n`,
-  );
 }

@@ -1,4 +1,4 @@
-// Measures the CPU time of idle clusters, all in the same minute. It includes the programs that they start, but not their pods.
+// Measures the CPU time of idle clusters, all at the same time. It includes the programs that they start, but not their pods.
 //
 //   node test/bench/idle.bench.mjs [part of a cluster's name …]
 //   KUBE_APISERVER   path of a kube-apiserver to compare with, beside kube-controller-manager and kube-scheduler; needs etcd in the PATH
@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { startNestor, startUpstream } from './api/servers.mjs';
 import { deployment, report } from './cluster.mjs';
 import { startProcesses } from './distributed/clusters.mjs';
+import { canRunCompose, composeCpuMilliseconds, prepareCompose } from './distributed/compose.mjs';
 import { image } from './pods.mjs';
 import { cpuMilliseconds } from './process-usage.mjs';
 import { requireHelper } from './typescript.mjs';
@@ -61,6 +62,13 @@ async function processes() {
   const cluster = await startProcesses();
   stops.push(() => cluster.stop());
   return () => cpuMilliseconds([...cluster.children.values()].map(({ pid }) => pid));
+}
+
+async function compose() {
+  const project = await prepareCompose();
+  stops.push(() => project.dispose());
+  await project.follow('Start');
+  return () => composeCpuMilliseconds(project);
 }
 
 async function servers(...hosts) {
@@ -119,6 +127,8 @@ const clusters = [
   { name: 'one server', goal: 0.5, start: () => servers('host1') },
   { name: 'three servers, mean', goal: 1, start: () => servers('host2', 'host3', 'host4') },
   { name: 'a process for each component, four nodes', start: processes },
+  // Each health check starts anew after five minutes.
+  ...(canRunCompose() ? [{ name: 'docker-compose.yml, with Docker itself', start: compose, minutes: 5 }] : []),
   { name: 'a server with 100 pods, two probes each', start: () => serverWithPods('host5') },
 ].filter(({ name }) => wanted.length === 0 || wanted.some((part) => name.includes(part)));
 if (KUBE_APISERVER) clusters.unshift({ name: "upstream's four processes", start: () => upstream(KUBE_APISERVER) });
@@ -126,10 +136,11 @@ if (KUBE_APISERVER) clusters.unshift({ name: "upstream's four processes", start:
 try {
   const readers = [];
   for (const { start } of clusters) readers.push(await start());
-  const readAfterMinute = () => sleep(MINUTE_MS).then(() => Promise.all(readers.map((read) => read())));
+  const readAfter = (ms) => sleep(ms).then(() => Promise.all(readers.map((read) => read())));
+  const measuredMs = MINUTE_MS * Math.max(...clusters.map(({ minutes = 1 }) => minutes));
   // In the first minute V8 still collects the garbage of the start.
-  const before = await readAfterMinute();
-  const percents = (await readAfterMinute()).map((time, index) => (100 * (time - before[index])) / MINUTE_MS);
+  const before = await readAfter(MINUTE_MS);
+  const percents = (await readAfter(measuredMs)).map((time, index) => (100 * (time - before[index])) / measuredMs);
   for (const [index, { name, goal }] of clusters.entries()) {
     if (KUBE_APISERVER && goal) report(name, percents[index], Number((goal * percents[0]).toFixed(2)), '%');
     else process.stdout.write(`${name.padEnd(52)} ${percents[index].toFixed(2).padStart(7)} %\n`);

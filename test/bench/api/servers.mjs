@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import https from 'node:https';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -12,10 +12,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
 import { Cluster } from '../cluster.mjs';
 import { freePorts } from '../free-ports.mjs';
-import { cpuMilliseconds, residentMegabytes } from '../process-usage.mjs';
+import { cpuMilliseconds, residentMegabytes, withChildren } from '../process-usage.mjs';
 import { loopbackCertificate } from './certificate.mjs';
-
-const childrenOf = (pid) => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
 
 /**
  * `nestor up` with simulated nodes.
@@ -28,7 +26,7 @@ export async function startNestor(workers, program, nodes = 1) {
   await cluster.ready();
   const { pid } = cluster.process;
   if (workers > 0) await cluster.until(async () => (await processes(cluster)) === workers + 1);
-  const pids = () => [pid, ...childrenOf(pid)];
+  const pids = () => withChildren(pid);
   return {
     name: program === undefined ? 'Nestor' : 'reference',
     url: cluster.server,

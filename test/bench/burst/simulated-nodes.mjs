@@ -1,4 +1,4 @@
-// Simulates nodes for upstream's control plane, as KWOK does: one watch of all bound pods, one write that makes a pod ready, and a
+// Simulates nodes for any control plane, as KWOK does: one watch of all bound pods, one write that makes a pod ready, and a
 // Lease for each node. Unlike Nestor's simulated nodes, they write no Events. A failed request ends the process.
 import { once } from 'node:events';
 import https from 'node:https';
@@ -6,20 +6,20 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const [{ url, ca, token, nodes }] = await once(process, 'message');
+const [{ url, token, nodes, ...tls }] = await once(process, 'message');
 process.on('disconnect', () => process.exit());
 
 const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 const renewalMs = 10_000;
 /** As many writes in flight as Nestor's components have. */
-const podAgent = new https.Agent({ ca, keepAlive: true, maxSockets: 64 });
-const nodeAgent = new https.Agent({ ca, keepAlive: true });
+const podAgent = new https.Agent({ ...tls, keepAlive: true, maxSockets: 64 });
+const nodeAgent = new https.Agent({ ...tls, keepAlive: true });
 
 async function send(agent, method, path, body) {
   const type = method === 'PATCH' ? 'application/strategic-merge-patch+json' : 'application/json';
   // Nothing reads the response to a write, and Protobuf costs the server least.
   const accept = method === 'GET' ? 'application/json' : 'application/vnd.kubernetes.protobuf';
-  const headers = { authorization: `Bearer ${token}`, 'content-type': type, accept };
+  const headers = { ...(token && { authorization: `Bearer ${token}` }), 'content-type': type, accept };
   const request = https.request(url + path, { agent, method, headers });
   const [response] = await once(request.end(JSON.stringify(body)), 'response');
   if (response.statusCode >= 300) throw new Error(`${method} ${path}: ${await text(response)}`);

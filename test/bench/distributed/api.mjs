@@ -3,7 +3,7 @@ import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parse } from 'yaml';
 
-const decode = (text) => Buffer.from(text, 'base64');
+const decode = (text) => Buffer.from(text, 'base64').toString();
 
 /** Repeats `probe` until it returns something true. Unlike `eventually` of the tests, it keeps its interval, so that times are exact. */
 export async function until(probe, limitMs, intervalMs) {
@@ -22,12 +22,12 @@ export class Api {
     const config = parse(kubeconfig);
     const { user } = config.users[0];
     this.server = server;
-    this.agent = new https.Agent({
-      keepAlive: true,
+    this.tls = {
       ca: decode(config.clusters[0].cluster['certificate-authority-data']),
       cert: decode(user['client-certificate-data']),
       key: decode(user['client-key-data']),
-    });
+    };
+    this.agent = new https.Agent({ ...this.tls, keepAlive: true });
   }
 
   request(method, path, body, onResponse, onError) {

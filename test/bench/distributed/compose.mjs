@@ -1,97 +1,41 @@
-// Measures the start of `docker-compose.yml` with existing images.
-import { execFileSync, spawnSync } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { Api } from './api.mjs';
-import { freePorts } from '../free-ports.mjs';
+// `docker-compose.yml` for benchmarks.
+import { execFileSync } from 'node:child_process';
+import { cgroupCpuMilliseconds, reapedCpuMilliseconds } from '../process-usage.mjs';
+import { requireHelper } from '../typescript.mjs';
 
-const root = join(dirname(fileURLToPath(import.meta.url)), '../../..');
-const program = process.env.NESTOR_TEST_COMPOSE ?? '/usr/libexec/docker/cli-plugins/docker-compose';
-const image = process.env.NESTOR_IMAGE ?? 'nestor:test';
+const { ComposeProject } = requireHelper('../engine/separate-services/compose-project.ts');
+const { has } = requireHelper('../tools/requirements.ts');
 
-/** The reason if this machine cannot run the benchmark. */
-function obstacle() {
-  if (spawnSync(program, ['version']).status !== 0) return 'no Docker Compose: set NESTOR_TEST_COMPOSE';
-  if (spawnSync('docker', ['image', 'inspect', image]).status !== 0) {
-    return `no image ${image}: test/engine/separate-services builds it, or name another in NESTOR_IMAGE`;
-  }
-  if (spawnSync('docker', ['image', 'inspect', natsImage()]).status !== 0)
-    return `no image ${natsImage()}: set NATS_IMAGE`;
-  return process.getuid() === 0 ? undefined : 'not root';
+/** Prints a note if this machine cannot run it. */
+export function canRunCompose() {
+  if (has('root', 'docker', 'debootstrap', 'docker-compose')) return true;
+  process.stdout.write(
+    'SKIPPED: docker-compose.yml needs root, Docker, debootstrap, and Compose in NESTOR_TEST_COMPOSE\n',
+  );
+  return false;
 }
 
-/** The NATS image: NATS_IMAGE, or the one that scripts/base-images.mjs has built. */
-function natsImage() {
-  if (process.env.NATS_IMAGE !== undefined) return process.env.NATS_IMAGE;
-  const list = spawnSync('docker', ['images', '--format', '{{.Repository}}:{{.Tag}}', 'nestor-base/nats'], {
-    encoding: 'utf8',
-  });
-  return list.stdout?.split('\n')[0] || 'nestor-base/nats';
-}
-
-/** Measures the seconds from `docker-compose up` until both nodes are ready. */
-export async function composeStart() {
-  const why = obstacle();
-  if (why !== undefined) return void process.stdout.write(`SKIPPED: start of docker-compose.yml: ${why}\n`);
-  const id = randomBytes(4).toString('hex');
-  const directory = mkdtempSync(join(tmpdir(), 'nestor-compose-bench-'));
-  const pods = join(directory, 'pods');
-  const [apiPort, natsPort] = await freePorts(2);
-  const env = {
-    ...process.env,
-    NESTOR_IMAGE: image,
-    NATS_IMAGE: natsImage(),
-    NESTOR_HOME: join(directory, 'identities'),
-    NESTOR_POD_DIR: pods,
-    NESTOR_CLUSTER_NAME: id,
-    NESTOR_API_PORT: String(apiPort),
-    NESTOR_NATS_PORT: String(natsPort),
-    NESTOR_POD_CIDR: '10.63.0.0/16',
-    NESTOR_SERVICE_CIDR: '10.64.0.0/16',
-    NESTOR_DNS_IP: '10.64.0.10',
-  };
-  const compose = (...args) =>
-    execFileSync(program, ['--project-name', `nestor-bench-${id}`, ...args], {
-      cwd: root,
-      env,
-      stdio: 'pipe',
-    });
-  mkdirSync(pods);
-  // Share mounts with the Docker engine. On machines with systemd all mounts are shared already.
-  execFileSync('mount', ['--bind', pods, pods]);
-  execFileSync('mount', ['--make-shared', pods]);
-  let api;
-  // Stop the project, because the Docker engine would keep it running after this process.
-  const onSignal = () => {
-    remove();
-    process.exit(1);
-  };
-  const remove = () => {
-    api?.close();
-    compose('stop');
-    compose('run', '--rm', 'purge');
-    compose('down', '--volumes');
-    execFileSync('umount', ['--recursive', '--lazy', pods]);
-    rmSync(directory, { recursive: true, force: true });
-  };
+/** Resolves with a project that has not been built. It is removed also after a signal, because Docker would keep it running. */
+export async function prepareCompose() {
+  const project = new ComposeProject();
+  await project.prepare();
+  const onSignal = () => void project.dispose().finally(() => process.exit(1));
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
-  try {
-    const start = performance.now();
-    compose('up', '--detach', '--no-build');
-    const kubeconfig = readFileSync(join(directory, 'identities/admin/kubeconfig'), 'utf8');
-    api = new Api(`https://127.0.0.1:${apiPort}`, kubeconfig);
-    await api.until(async () => {
-      const { items } = await api.call('GET', '/api/v1/nodes');
-      const isReady = ({ status }) =>
-        status.conditions.some(({ type, status: is }) => type === 'Ready' && is === 'True');
-      return items.filter(isReady).length === 2;
-    });
-    return (performance.now() - start) / 1000;
-  } finally {
-    process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
-    remove();
-  }
+  return project;
+}
+
+export async function secondsOf(action) {
+  const start = performance.now();
+  await action();
+  return (performance.now() - start) / 1000;
+}
+
+/** Of the project's containers, and of Docker itself, which starts the health checks. So Docker must have no other work. */
+export async function composeCpuMilliseconds(project) {
+  const containers = [...(await project.states()).values()].filter(({ isRunning }) => isRunning);
+  // runc's time is added to that of the shim that has run it.
+  const pattern = 'dockerd|docker-proxy|containerd|containerd-shim';
+  const engine = execFileSync('pgrep', ['--exact', pattern], { encoding: 'utf8' }).match(/\d+/g);
+  const times = [...containers.map(({ pid }) => cgroupCpuMilliseconds(pid)), ...engine.map(reapedCpuMilliseconds)];
+  return times.reduce((sum, time) => sum + time);
 }

@@ -1,8 +1,10 @@
-// Upstream's control plane with simulated nodes, and without the limits on the request rates of its components.
+// Control planes of several processes, each with the same simulated nodes.
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { startUpstream } from '../api/servers.mjs';
-import { cpuMilliseconds, residentMegabytes } from '../process-usage.mjs';
+import { Api } from '../distributed/api.mjs';
+import { startProcesses } from '../distributed/clusters.mjs';
+import { cpuMilliseconds, residentMegabytes, withChildren } from '../process-usage.mjs';
 
 const unlimited = { 'kube-api-qps': 100_000, 'kube-api-burst': 100_000, 'leader-elect': false };
 const controllerManager = {
@@ -12,12 +14,38 @@ const controllerManager = {
   'node-monitor-grace-period': '1h',
 };
 
-/** @param program path of kube-apiserver, beside kube-controller-manager and kube-scheduler */
-export async function startControlPlane(program, nodes) {
+/**
+ * Without the limits on the request rates of its components.
+ * @param program path of kube-apiserver, beside kube-controller-manager and kube-scheduler
+ */
+export async function startUpstreamControlPlane(program, nodes) {
   const server = await startUpstream(program, {
     'kube-controller-manager': controllerManager,
     'kube-scheduler': unlimited,
   });
+  return addSimulatedNodes(server, nodes);
+}
+
+/** A process for each component, with one store member, one gateway and one broker, as upstream has one etcd and one kube-apiserver. */
+export async function startSeparateServices(nodes) {
+  const cluster = await startProcesses({ nodes: 0 });
+  const api = new Api(cluster.server, cluster.kubeconfig);
+  const pids = () => [...cluster.children.values()].flatMap(({ pid }) => withChildren(pid));
+  const server = {
+    url: cluster.server,
+    admin: api.tls,
+    call: (...args) => api.call(...args),
+    cpuMilliseconds: () => cpuMilliseconds(pids()),
+    residentMegabytes: () => residentMegabytes(pids()),
+    stop() {
+      api.close();
+      return cluster.stop();
+    },
+  };
+  return addSimulatedNodes(server, nodes);
+}
+
+async function addSimulatedNodes(server, nodes) {
   // In a process of their own, so that they do not delay the client whose writes are timed.
   const child = fork(new URL('simulated-nodes.mjs', import.meta.url));
   const exit = once(child, 'exit');
