@@ -91,6 +91,8 @@ x-store-environment: &store-environment
   # For the largest objects that the API accepts.
   STORE_MAX_REQUEST_BYTES: '4194304'
   STORE_ENDS_QUOTA_ALARM: 'true'
+  # Half as many heartbeats as by default. An election still starts after a second.
+  STORE_HEARTBEAT_INTERVAL: 200ms
   STORE_INITIAL_CLUSTER: store-0=https://store-0:2380,store-1=https://store-1:2380,store-2=https://store-2:2380
   STORE_PEER_LISTEN_ADDRESS: 0.0.0.0:2380
   SERVING_CERT_FILE: /run/identity/tls.crt
