@@ -33,7 +33,11 @@ const packages = {
     manuals: ['docs/develop/microservices.md', 'docs/reference/bus.md'],
     manifest: {
       description: 'NestJS microservices that react to the changes in a Nestor cluster.',
-      peerDependencies: { '@nestjs/common': '^11.0.0', '@nestjs/microservices': '^11.0.0', rxjs: '^7.2.0' },
+      peerDependencies: {
+        '@nestjs/common': '^11.0.0 || ^12.0.0',
+        '@nestjs/microservices': '^11.0.0 || ^12.0.0',
+        rxjs: '^7.2.0',
+      },
     },
   },
   testing: {

@@ -40,8 +40,10 @@ export async function natsOptions(options: BusOptions): Promise<NonNullable<Nats
   return {
     ...subscriber.natsOptions,
     deserializer: {
-      deserialize(data: Uint8Array, { channel }: { channel?: string } = {}) {
+      // Nest 11 passes the payload, and Nest 12 the message.
+      deserialize(received: Uint8Array | { readonly data: Uint8Array }, { channel }: { channel?: string } = {}) {
         subscriber.noteMessage();
+        const data = 'data' in received ? received.data : received;
         const message = decodeJson(Buffer.from(data).toString()) as unknown as BusMessage;
         deliveries.set(message, { message, bytes: data.length, client });
         return { pattern: channel, data: message };

@@ -123,7 +123,7 @@ it('reports the result of changes that were compacted, and says so', async () =>
     'MODIFIED changed listed',
     'ADDED replaced listed',
   ]);
-  expect(problems).toEqual([expect.stringContaining('some changes of things are gone')]);
+  expect(problems).toEqual([expect.stringContaining('some changes are too old to replay')]);
 });
 
 it('lists again when the store has gone back to an earlier revision', async () => {

@@ -42,6 +42,8 @@ type AnyObject = Stored<KubernetesObject>;
 
 /** Messages beyond this are dropped while the reader is busy. A replay brings their events later. */
 const maximumQueuedBytes = 16 << 20;
+const historyIsGone =
+  'some changes are too old to replay, or the cluster was restored; the differences to its present state follow';
 const retryDelays = { firstMs: 250, maxMs: 10_000 };
 
 /**
@@ -118,12 +120,12 @@ export class ChangeStream {
   }
 
   private async replay(after: number): Promise<Change[]> {
-    const { subject, onProblem } = this.options;
     try {
       return this.apply(await this.get<BusMessage>(busReplayPath, { after }), after);
     } catch (error) {
       if (!hasReason(error, 'Expired')) throw error;
-      onProblem(`some changes of ${subject} are gone (${errorMessage(error)}); only their result is reported`);
+      // The same sentence for all subjects, so that a reader of many can print it once.
+      this.options.onProblem(historyIsGone);
       this.revision = undefined;
       return [];
     }

@@ -11,6 +11,7 @@ export type SubjectChange = Change & { readonly subject: string };
 const batchMs = 50;
 /** The streams pause while a batch has so many changes. */
 const fullBatch = 1000;
+const repetitionMs = 5000;
 
 export interface WatchBusOptions extends Pick<SubscriberOptions, 'access' | 'client' | 'subjects' | 'onProblem'> {
   /** Subjects that are left out. */
@@ -26,8 +27,9 @@ export interface WatchBusOptions extends Pick<SubscriberOptions, 'access' | 'cli
 
 /** Reports the changes on the bus until the signal aborts. Rejects if the first connection fails; later ones are repeated. */
 export async function watchBus(options: WatchBusOptions): Promise<void> {
-  const { client, subjects: patterns = ['nestor.event.>'], except, onProblem } = options;
-  const subscriber = await Subscriber.create({ ...options, clock: systemClock });
+  const { client, subjects: patterns = ['nestor.event.>'], except } = options;
+  const onProblem = withoutRepetitions(options.onProblem);
+  const subscriber = await Subscriber.create({ ...options, onProblem, clock: systemClock });
   const initial = subscriber.subjects.filter((subject) => !except.includes(subject));
   if (initial.length === 0)
     throw new UserError(
@@ -90,9 +92,23 @@ export async function watchBus(options: WatchBusOptions): Promise<void> {
   failure.signal.throwIfAborted();
 }
 
+/** The client reports a disconnection for each refused attempt, too. */
 async function reportConnection(connection: NatsConnection, report: (message: string) => void): Promise<void> {
+  let isConnected = true;
   for await (const { type } of connection.status()) {
-    if ((type as string) === 'disconnect') report('the connection has ended; trying again');
-    if ((type as string) === 'reconnect') report('connected again');
+    if ((type as string) !== (isConnected ? 'disconnect' : 'reconnect')) continue;
+    isConnected = !isConnected;
+    report(isConnected ? 'connected again' : 'the connection has ended; trying again');
   }
+}
+
+/** What happens to the cluster happens to all its subjects at once. */
+function withoutRepetitions(report: (message: string) => void): (message: string) => void {
+  let last = { message: '', at: 0 };
+  return (message) => {
+    const at = systemClock.monotonic();
+    if (message === last.message && at - last.at < repetitionMs) return;
+    last = { message, at };
+    report(message);
+  };
 }

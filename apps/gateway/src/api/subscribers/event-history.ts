@@ -26,6 +26,8 @@ import { Reader } from '../../storage/registry/reader';
 
 /** A message ends with the revision at which its objects reach this size. */
 const messageBytes = 512 << 10;
+/** The same for responses over HTTP, each of which costs a round trip. */
+const responseBytes = 4 << 20;
 /** One read of the store's history ends after this many bytes of all resources. */
 const storeReadBytes = 8 << 20;
 const storeReadMs = scaleTimeout(5_000);
@@ -49,9 +51,9 @@ export class EventHistory {
    * The next message after a revision that the watch cache has reached. Undefined if the cache no longer has these events.
    * Rejects if a conversion webhook fails.
    */
-  readCached(resource: ServedResource, after: number): Promise<EventMessage> | undefined {
+  readCached(resource: ServedResource, after: number, maximumBytes = messageBytes): Promise<EventMessage> | undefined {
     const events = resource.cache.eventsAfter(after);
-    return events && toMessage(resource, after, this.feed.revision, events);
+    return events && toMessage(resource, after, this.feed.revision, events, maximumBytes);
   }
 
   /**
@@ -64,16 +66,16 @@ export class EventHistory {
       if (after > latest) throw expired(`the store is at revision ${latest}, and has never reached ${after}`);
       await this.freshness.atLeast(after);
     }
-    const cached = this.readCached(resource, after);
+    const cached = this.readCached(resource, after, responseBytes);
     if (cached !== undefined) return cached;
     const { rev, events } = await this.storeReads.run(() => guard(this.readStore(resource, after)));
-    return toMessage(resource, after, rev, events);
+    return toMessage(resource, after, rev, events, storeReadBytes);
   }
 
   /** @param continueToken '' for the first page, which has the latest revision */
   async listPage(resource: ServedResource, continueToken: string): Promise<ObjectPage> {
     const options = parseListOptions(new URLSearchParams({ limit: '500', continue: continueToken }), false);
-    const { metadata, items } = await this.reader.list(resource, '', options, messageBytes);
+    const { metadata, items } = await this.reader.list(resource, '', options, responseBytes);
     const objects = items.map((item) => toPublished(resource, item));
     return { rev: Number(metadata.resourceVersion), objects, continue: metadata.continue };
   }
@@ -126,11 +128,12 @@ async function toMessage(
   prev: number,
   rev: number,
   events: readonly HistoryEvent[],
+  maximumBytes: number,
 ): Promise<EventMessage> {
   const included: HistoryEvent[] = [];
   let bytes = 0;
   for (const event of events) {
-    if (bytes >= messageBytes && event.revision !== included.at(-1)?.revision) break;
+    if (bytes >= maximumBytes && event.revision !== included.at(-1)?.revision) break;
     included.push(event);
     bytes += event.object.value.byteLength;
   }

@@ -9,8 +9,8 @@ import { type ConnectTls } from '#store';
 export const RESPONSE_MS = scaleTimeout(4_000);
 const NATS_PORT = 4222;
 
-/** Rejects unless the NATS server sends its greeting, which comes before TLS. */
-export async function probeBroker({ hostname, port }: URL): Promise<void> {
+/** Rejects unless the NATS server sends its greeting, which comes before TLS. @returns some fields of the greeting */
+export async function probeBroker({ hostname, port }: URL): Promise<{ server_id?: string; version?: string }> {
   const socket = connect({ host: hostname, port: Number(port) || NATS_PORT });
   const timer = setTimeout(() => socket.destroy(new Error(`timed out after ${RESPONSE_MS / 1000} s`)), RESPONSE_MS);
   socket.once('end', () => socket.destroy(new Error('it has closed the connection')));
