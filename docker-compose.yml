@@ -330,6 +330,7 @@ services:
     environment:
       <<: *component
       CLUSTER_NAME: ${NESTOR_CLUSTER_NAME:-compose}
+      RUNS_IN_COMPOSE: 'true'
       DATABASE_URL: postgres://postgres@localhost/postgres?host=/run/postgresql
 
   # Serves Ingresses on the ports 80 and 443 of this machine. Runs only on request: docker compose --profile ingress up --detach

@@ -1,10 +1,13 @@
 /** @needs root docker debootstrap docker-compose alone */
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sendRequest } from '#http';
+import { type ControlPlane } from '../../../apps/dashboard/src/control-plane/model';
 import { type AdvisedUser, expectAdviceWorks, parseProblems } from '../../tools/advice';
 import { eventually } from '../../tools/eventually';
+import { expectExampleToGetEveryChange, startExample } from './bus-example';
 import { PAGE } from './compose-project';
 import { hello, PATIENCE_MS, useHelloCluster } from './hello-cluster';
 
@@ -45,14 +48,22 @@ describe('docker-compose.yml', () => {
     expect(await project.asUser(`${exports}; kubectl get nodes`)).toContain('node-1');
     expect(JSON.parse(await project.asUser(curl))).toMatchObject({ kind: 'NodeList', items: [{}, {}] });
     const { origin, hash } = new URL(link);
-    const { text } = await sendRequest(`${origin}/api/session`, {
+    const connection = { ca: readFileSync(join(project.keysDirectory, 'admin/ca.crt')), timeoutMs: PATIENCE_MS };
+    const { text, headers } = await sendRequest(`${origin}/api/session`, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ code: hash.replace('#code=', '') }),
-      ca: readFileSync(join(project.keysDirectory, 'admin/ca.crt')),
-      timeoutMs: PATIENCE_MS,
+      ...connection,
     });
     expect(text).toContain('kubernetes-admin');
+    const cookie = headers['set-cookie']?.map((line) => line.split(';')[0]).join('; ') ?? '';
+    await eventually(async () => {
+      const response = await sendRequest(`${origin}/api/control-plane`, { headers: { cookie }, ...connection });
+      const { services } = JSON.parse(response.text) as ControlPlane;
+      expect(services.filter(({ health }) => health !== 'working')).toEqual([]);
+      const replicas = Object.fromEntries(services.map(({ name, replicas: { length } }) => [name, length]));
+      expect(replicas).toMatchObject({ store: 3, gateway: 2, 'node-agent': 2, scheduler: 1, 'load-balancer': 1 });
+    });
   });
 
   it('runs commands of nestor for a user without Node, also on files of the clone', async () => {
@@ -117,6 +128,18 @@ describe('docker-compose.yml', () => {
     async () => expectToSurviveKill(await project.storeLeader()),
     240_000,
   );
+
+  it('gives the example microservice each of 1,000 changes while a broker and the gateways are killed', async () => {
+    await expectExampleToGetEveryChange(project);
+  }, 400_000);
+
+  it('refuses the bus to the member of a team', async () => {
+    await project.nestor('team', 'add', 'bakery');
+    project.write('member', await project.nestor('user', 'add', 'baker', '--role=admin', '--namespace=bakery'));
+    const example = startExample(join(project.directory, 'member'));
+    expect(await once(example.child, 'close')).toEqual([1, null]);
+    expect(example.output()).toContain('cannot watch resource "pods" in API group "" at the cluster scope');
+  }, 120_000);
 
   it('names each service that is stopped or hangs, with the command that brings it back', async () => {
     const user: AdvisedUser = {
