@@ -54,7 +54,8 @@ describe('docker-compose.etcd.yml', () => {
       const files = ['gateway/ca.crt', `${identity}.crt`, `${identity}.key`];
       // etcd also compares a peer's address with the hosts in its certificate.
       const network = `--network=container:${project.name}-store-1-1`;
-      return (await run('docker', ['run', '--rm', network, mount, 'nestor:test', '-e', script, ...files])).stdout;
+      return (await run('docker', ['run', '--rm', '--user=0', network, mount, 'nestor:test', '-e', script, ...files]))
+        .stdout;
     };
     expect(await ask(allowed)).toContain('etcdserver');
     await expect(ask('node-node-0/tls')).rejects.toThrow(/bad certificate|ECONNRESET|EPIPE/);
