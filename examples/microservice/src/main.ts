@@ -9,4 +9,7 @@ async function main(): Promise<void> {
   await app.enableShutdownHooks().listen();
 }
 
-void main();
+main().catch((error: Error) => {
+  console.error(error.message);
+  process.exit(1);
+});

@@ -7,7 +7,7 @@ import { type ObjectEvent } from './event-message';
 export const busCredentialsPath = '/nestor/v1/bus-credentials';
 /** `?subject=…&after=<revision>` responds with a `BusMessage`. */
 export const busReplayPath = '/nestor/v1/bus-replay';
-/** `?subject=…&continue=…` responds with an `ObjectPage`. */
+/** `?subject=…`, optionally with `at`, `namespace` and `continue`, responds with an `ObjectPage`. */
 export const busObjectsPath = '/nestor/v1/bus-objects';
 /** The ALPN name with which a client asks the API's port for the NATS protocol instead of HTTP. */
 export const natsAlpnProtocol = 'nats';

@@ -134,6 +134,31 @@ it("serves wildcards and Nest's decorators, and a handler without the intercepto
   );
 });
 
+it('reports the first object of a new CRD as a change, and not as listed', async () => {
+  @Controller()
+  class Everything {
+    @EventPattern('nestor.event.>')
+    @UseInterceptors(EachChange)
+    each(change: Change): void {
+      if (isOurs(change)) seen.push(describeChange(change));
+    }
+  }
+  await start(Everything, { subjects: ['nestor.event.>'] });
+  await expectSeen('ADDED ours-old listed');
+  const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }];
+  const spec = { group: 'example.com', scope: 'Cluster', names: { plural: 'widgets', kind: 'Widget' }, versions };
+  await cluster.apply([
+    {
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: 'widgets.example.com' },
+      spec,
+    },
+    { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'ours-widget' } },
+  ]);
+  await expectSeen('ADDED ours-old listed', 'ADDED ours-widget');
+});
+
 it('misses no change while its credentials expire, and while its role is gone', async () => {
   await start(Recorder, { kubeconfig: kubeconfigWith({ as: 'watcher' }), expirationSeconds: 1 });
   await expectLogged('"reconnect"');

@@ -28,8 +28,7 @@ export async function watch(
   // The reader has gone, as `head` does.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(error.code === 'EPIPE' ? 0 : 1));
   const onChanges = async (changes: readonly SubjectChange[]): Promise<void> => {
-    for (const change of changes)
-      if (namespace === undefined || change.object.metadata.namespace === namespace) printChange(change, output);
+    for (const change of changes) printChange(change, output);
     if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain');
   };
   await withCluster(access, async (client) => {
@@ -41,6 +40,7 @@ export async function watch(
         client,
         subjects,
         except,
+        namespace,
         includesExisting: options.existing,
         onReady: (watched) => console.error(`Watching ${describeSubjects(watched)}. Ctrl-C ends this.`),
         onChanges,

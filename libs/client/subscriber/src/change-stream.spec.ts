@@ -45,6 +45,7 @@ async function follow(history: History, handle: () => Promise<void> | void = () 
   const clock = { ...systemClock, setTimer: (_: number, run: () => void) => (queueMicrotask(run), { cancel() {} }) };
   const onProblem = (problem: string) => void problems.push(problem);
   const stream = new ChangeStream({ subject: 'things', client: history as never, clock, onProblem });
+  stream.receive(history.present(), 1);
   const stopping = new AbortController();
   const reading = (async () => {
     for await (const change of stream.read(stopping.signal)) {

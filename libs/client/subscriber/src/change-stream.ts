@@ -22,7 +22,7 @@ export interface Change<T extends KubernetesObject = KubernetesObject> {
   /** The object of its last event. Undefined for `ADDED`. */
   readonly previous: Stored<T> | undefined;
   /**
-   * True for the objects that exist at the start. Also true for the differences that a subscriber finds when it was behind for so long that
+   * True for the objects that existed when the subscription began. Also true for the differences that a subscriber finds when it was behind for so long that
    * the single changes are gone.
    */
   readonly isListed: boolean;
@@ -30,6 +30,8 @@ export interface Change<T extends KubernetesObject = KubernetesObject> {
 
 export interface ChangeStreamOptions {
   readonly subject: string;
+  /** Leaves out the objects of other namespaces. */
+  readonly namespace?: string;
   readonly client: Pick<ObjectClient, 'raw'>;
   readonly clock: Clock;
   /** Gets a sentence for each failure that the stream recovers from. */
@@ -53,16 +55,21 @@ const retryDelays = { firstMs: 250, maxMs: 10_000 };
 export class ChangeStream {
   private queue: { readonly message: BusMessage; readonly bytes: number }[] = [];
   private queuedBytes = 0;
+  private hasReceived = false;
   private wake: (() => void) | undefined;
   /** By UID. */
   private readonly objects = new Map<string, AnyObject>();
   /** The reader has had all changes up to this revision. Undefined: a list is needed. */
   private revision: number | undefined;
+  /** The revision at which the subscription has begun. The first list is of that time, so that all later changes are reported as such. */
+  private beganAt: number | undefined;
 
   constructor(private readonly options: ChangeStreamOptions) {}
 
   /** @param bytes the size of the encoded message */
   receive(message: BusMessage, bytes: number): void {
+    if (!this.hasReceived) this.beganAt = message.prev;
+    this.hasReceived = true;
     if (this.queuedBytes > maximumQueuedBytes) {
       this.queue = [];
       this.queuedBytes = 0;
@@ -96,9 +103,9 @@ export class ChangeStream {
   /** Makes a list or a replay, takes a message, or waits for one. */
   private async step(): Promise<Iterable<Change>> {
     const { revision } = this;
-    if (revision === undefined) return this.compareWith(await this.list());
+    if (revision === undefined && this.hasReceived) return this.compareWith(await this.list());
     const [next] = this.queue;
-    if (next === undefined) {
+    if (revision === undefined || next === undefined) {
       await new Promise<void>((resolve) => (this.wake = resolve));
       return [];
     }
@@ -133,16 +140,30 @@ export class ChangeStream {
 
   private apply({ rev, events }: BusMessage, after: number): Change[] {
     this.revision = Math.max(after, rev);
-    return events.filter(({ revision }) => revision > after).map((event) => this.record(event, false));
+    const { namespace } = this.options;
+    return events
+      .filter(
+        ({ revision, object }) =>
+          revision > after && (namespace === undefined || object.metadata?.namespace === namespace),
+      )
+      .map((event) => this.record(event, false));
   }
 
   private async list(): Promise<ObjectPage> {
+    const query = { at: this.beganAt, namespace: this.options.namespace };
     const objects: DeepReadonly<KubernetesObject>[] = [];
     let page: ObjectPage | undefined;
-    do {
-      page = await this.get<ObjectPage>(busObjectsPath, { continue: page?.continue });
-      objects.push(...page.objects);
-    } while (page.continue !== undefined);
+    try {
+      do {
+        page = await this.get<ObjectPage>(busObjectsPath, { ...query, continue: page?.continue });
+        objects.push(...page.objects);
+      } while (page.continue !== undefined);
+    } catch (error) {
+      // The store no longer has that revision, or has gone back before it.
+      if (hasReason(error, 'Expired') || hasReason(error, 'Timeout')) this.beganAt = undefined;
+      throw error;
+    }
+    this.beganAt = undefined;
     return { rev: page.rev, objects };
   }
 

@@ -19,6 +19,9 @@ export async function findSubjects(
       subjects.push(name);
       continue;
     }
+    if (name === 'all') throw new UserError('for all resources, name none');
+    if (name.includes('/'))
+      throw new UserError(`${name} is one object, and the bus has whole resources: name ${name.split('/')[0]}`);
     const { group, plural, namespaced } = await discovery.byName(name).catch((error: unknown) => {
       throw error instanceof ApiError ? error : new UserError(errorMessage(error), { cause: error });
     });

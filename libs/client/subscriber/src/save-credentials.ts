@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type BusCredentials } from '#bus';
 import { type ClusterAccess, type ObjectClient } from '#client';
 import { writeFileAtomically } from '#host';
-import { formatTime } from '#machinery';
+import { errorMessage, formatTime, UserError } from '#machinery';
 import { type GrantRequest, requestGrant } from './grants';
 
 /** What a NATS client needs to subscribe. */
@@ -30,9 +30,15 @@ export async function saveCredentials(
   const address = `${hostname}:${port || 443}`;
   const credsFile = join(directory, 'bus.creds');
   const caFile = join(directory, 'bus-ca.crt');
-  await mkdir(directory, { recursive: true });
-  await writeFileAtomically(credsFile, formatCredsFile(grant));
-  if (access.ca !== undefined) await writeFileAtomically(caFile, access.ca);
+  try {
+    await mkdir(directory, { recursive: true });
+    await writeFileAtomically(credsFile, formatCredsFile(grant));
+    if (access.ca !== undefined) await writeFileAtomically(caFile, access.ca);
+  } catch (error) {
+    throw new UserError(`cannot write the credentials into the directory ${directory}: ${errorMessage(error)}`, {
+      cause: error,
+    });
+  }
   return {
     url: `tls://${address}`,
     webSocketUrl: `wss://${address}`,

@@ -1,7 +1,7 @@
 import { type ConnectionOptions as TlsOptions } from 'node:tls';
 import { authenticator, defaultExpirationSeconds, natsAlpnProtocol } from '#bus';
 import { type ObjectClient, type ServerAccess, tlsOptionsOf } from '#client';
-import { backoffMs, type Clock, errorMessage } from '#machinery';
+import { type Clock, errorMessage } from '#machinery';
 import { type Grant, type GrantRequest, requestGrant } from './grants';
 import { PendingTunnel } from './pending-tunnel';
 
@@ -23,6 +23,7 @@ export interface NatsClientOptions {
 }
 
 const reconnectDelays = { firstMs: 250, maxMs: 10_000 };
+const explainEveryMs = 10_000;
 /** The share of their lifetime after which credentials are renewed. */
 const renewalShare = 2 / 3;
 
@@ -33,7 +34,8 @@ const renewalShare = 2 / 3;
 export class Subscriber {
   private renewAt = 0;
   private isRenewing = false;
-  private attemptsSinceMessage = 0;
+  /** Undefined while messages arrive. */
+  private outage: { readonly since: number; explainAt: number } | undefined;
   private hasAuthenticatedSinceMessage = false;
 
   private constructor(
@@ -64,8 +66,6 @@ export class Subscriber {
     // The client copies these options for each connection, and so gets a new tunnel.
     if (proxyUrl !== undefined)
       Object.defineProperty(tls, 'socket', { enumerable: true, get: () => new PendingTunnel(proxyUrl, server) });
-    // An attempt to connect may start a renewal. The next attempt must come before those credentials expire.
-    const delays = { ...reconnectDelays, maxMs: Math.min(reconnectDelays.maxMs, this.lifetimeMs / 4) };
     const sign = authenticator(() => this.grant);
     return {
       servers: [`tls://${hostname}:${port || 443}`],
@@ -82,16 +82,31 @@ export class Subscriber {
       maxReconnectAttempts: -1,
       ignoreAuthErrorAbort: true,
       reconnectTimeWait: reconnectDelays.firstMs,
-      reconnectDelayHandler: () => backoffMs(this.attemptsSinceMessage++, delays, Math.random),
+      reconnectDelayHandler: () => this.planReconnection(),
       pingInterval: 15_000,
     };
   }
 
   /** Call this for each message of the client. The gateway sends at least two a minute. */
   noteMessage(): void {
-    this.attemptsSinceMessage = 0;
+    this.outage = undefined;
     this.hasAuthenticatedSinceMessage = false;
     this.renewIfDue();
+  }
+
+  /** The delay grows with the outage instead of the attempts, because the client also asks while it waits. */
+  private planReconnection(): number {
+    const now = this.options.clock.monotonic();
+    this.outage ??= { since: now, explainAt: now + explainEveryMs };
+    // The client does not say why it cannot connect. A renewal fails for the same reason, and reports it.
+    if (now >= this.outage.explainAt) {
+      this.outage.explainAt = now + explainEveryMs;
+      this.renewAt = 0;
+      this.renewIfDue();
+    }
+    // An attempt to connect may start a renewal. The next attempt must come before those credentials expire.
+    const longestMs = Math.min(reconnectDelays.maxMs, this.lifetimeMs / 4);
+    return Math.min(longestMs, reconnectDelays.firstMs + (now - this.outage.since) / 4) * (0.5 + Math.random() / 2);
   }
 
   private renewIfDue(): void {
@@ -105,7 +120,9 @@ export class Subscriber {
       })
       .catch((error: unknown) => {
         this.renewAt = clock.monotonic() + reconnectDelays.maxMs;
-        onProblem(`cannot renew the credentials for the bus: ${errorMessage(error)}`);
+        const cause = errorMessage(error);
+        const advice = /certificate/i.test(cause) ? '. If the cluster is a new one, start this program again' : '';
+        onProblem(`cannot renew the credentials for the bus: ${cause}${advice}`);
       })
       .finally(() => (this.isRenewing = false));
   }

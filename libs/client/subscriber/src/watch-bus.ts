@@ -12,10 +12,12 @@ const batchMs = 50;
 /** The streams pause while a batch has so many changes. */
 const fullBatch = 1000;
 const repetitionMs = 5000;
+const slowStartMs = 3000;
 
 export interface WatchBusOptions extends Pick<SubscriberOptions, 'access' | 'client' | 'subjects' | 'onProblem'> {
   /** Subjects that are left out. */
   readonly except: readonly string[];
+  readonly namespace?: string;
   /** Whether the objects that exist at the start are reported. */
   readonly includesExisting: boolean;
   /** Called once, when no later change can be missed. */
@@ -27,7 +29,7 @@ export interface WatchBusOptions extends Pick<SubscriberOptions, 'access' | 'cli
 
 /** Reports the changes on the bus until the signal aborts. Rejects if the first connection fails; later ones are repeated. */
 export async function watchBus(options: WatchBusOptions): Promise<void> {
-  const { client, subjects: patterns = ['nestor.event.>'], except } = options;
+  const { client, namespace, subjects: patterns = ['nestor.event.>'], except } = options;
   const onProblem = withoutRepetitions(options.onProblem);
   const subscriber = await Subscriber.create({ ...options, onProblem, clock: systemClock });
   const initial = subscriber.subjects.filter((subject) => !except.includes(subject));
@@ -39,7 +41,7 @@ export async function watchBus(options: WatchBusOptions): Promise<void> {
   const connection = await connect(subscriber.natsOptions as ConnectionOptions).catch((error: unknown) => {
     throw new UserError(`cannot subscribe at ${options.access.server}: ${errorMessage(error)}`, { cause: error });
   });
-  const unlisted = new Set(initial);
+  const unlisted = new Set<string>();
   const streams = new Map<string, ChangeStream>();
   const failure = new AbortController();
   const fail = (error: unknown): void => failure.abort(error);
@@ -62,10 +64,9 @@ export async function watchBus(options: WatchBusOptions): Promise<void> {
   };
 
   const follow = (subject: string): ChangeStream => {
-    const onListed = (): void => {
-      if (unlisted.delete(subject) && unlisted.size === 0) options.onReady(initial);
-    };
-    const stream = new ChangeStream({ subject, client, clock: systemClock, onProblem, onListed });
+    unlisted.add(subject);
+    const onListed = (): void => void unlisted.delete(subject);
+    const stream = new ChangeStream({ subject, namespace, client, clock: systemClock, onProblem, onListed });
     const report = async (): Promise<void> => {
       for await (const change of stream.read(ended))
         if (options.includesExisting || !unlisted.has(subject)) await add({ ...change, subject });
@@ -87,7 +88,14 @@ export async function watchBus(options: WatchBusOptions): Promise<void> {
     });
   }
   reportConnection(connection, onProblem).catch(fail);
+  // If the connection is lost meanwhile, the client subscribes again.
+  await connection.flush().catch(() => undefined);
+  if (!ended.aborted) options.onReady(initial);
+  const slowStart = systemClock.setTimer(slowStartMs, () => {
+    if (unlisted.size > 0) onProblem('still reading the existing objects; the changes since the start follow then');
+  });
   if (!ended.aborted) await once(ended, 'abort');
+  slowStart.cancel();
   await Promise.all([connection.close(), reported]);
   failure.signal.throwIfAborted();
 }

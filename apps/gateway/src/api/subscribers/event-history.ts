@@ -32,6 +32,15 @@ const responseBytes = 4 << 20;
 const storeReadBytes = 8 << 20;
 const storeReadMs = scaleTimeout(5_000);
 
+export interface PageRequest {
+  /** '' for all. */
+  readonly namespace: string;
+  /** Undefined: the latest revision. */
+  readonly at: number | undefined;
+  /** '' for the first page. */
+  readonly continueToken: string;
+}
+
 type HistoryEvent = Omit<CacheEvent, 'previous'>;
 
 /** Reads the events and objects of a resource in the form that they have on the bus. */
@@ -72,10 +81,16 @@ export class EventHistory {
     return toMessage(resource, after, rev, events, storeReadBytes);
   }
 
-  /** @param continueToken '' for the first page, which has the latest revision */
-  async listPage(resource: ServedResource, continueToken: string): Promise<ObjectPage> {
-    const options = parseListOptions(new URLSearchParams({ limit: '500', continue: continueToken }), false);
-    const { metadata, items } = await this.reader.list(resource, '', options, responseBytes);
+  async listPage(resource: ServedResource, { namespace, at, continueToken }: PageRequest): Promise<ObjectPage> {
+    const exact =
+      at === undefined || continueToken !== '' ? {} : { resourceVersion: String(at), resourceVersionMatch: 'Exact' };
+    const query = new URLSearchParams({ limit: '500', continue: continueToken, ...exact } as Record<string, string>);
+    const { metadata, items } = await this.reader.list(
+      resource,
+      namespace,
+      parseListOptions(query, false),
+      responseBytes,
+    );
     const objects = items.map((item) => toPublished(resource, item));
     return { rev: Number(metadata.resourceVersion), objects, continue: metadata.continue };
   }

@@ -8,7 +8,7 @@ import {
   type SubscriberGrant,
   type SubscriberRequest,
 } from '#bus';
-import { badRequest, genericServerResponse, isStringList, systemClock } from '#machinery';
+import { badRequest, genericServerResponse, isDns1123Label, isStringList, systemClock } from '#machinery';
 import { SubscriberTokens } from '#pki';
 import { anonymous } from '../../auth/authn/authenticator';
 import { attributesOf } from '../../auth/authz/attributes';
@@ -40,11 +40,16 @@ export class SubscriberRoutes {
     if (method !== (path === busCredentialsPath ? 'POST' : 'GET')) throw genericServerResponse(405);
     if (path === busCredentialsPath) return jsonResult(201, await this.grant(request));
     const resource = this.subjects.require(user, query.get('subject') ?? '');
-    if (path === busObjectsPath)
-      return jsonResult(200, await this.history.listPage(resource, query.get('continue') ?? ''));
-    const after = query.get('after') ?? '';
-    if (!/^[1-9]\d{0,14}$/.test(after)) throw badRequest('after: must be a revision');
-    const { prev, rev, events } = await this.history.replay(resource, Number(after));
+    if (path === busObjectsPath) {
+      const namespace = query.get('namespace') ?? '';
+      if (namespace !== '' && isDns1123Label(namespace).length > 0) throw badRequest('namespace: not a valid name');
+      const at = query.has('at') ? parseRevision(query, 'at') : undefined;
+      return jsonResult(
+        200,
+        await this.history.listPage(resource, { namespace, at, continueToken: query.get('continue') ?? '' }),
+      );
+    }
+    const { prev, rev, events } = await this.history.replay(resource, parseRevision(query, 'after'));
     return jsonResult(200, { prev, rev, events } satisfies BusMessage);
   }
 
@@ -57,6 +62,12 @@ export class SubscriberRoutes {
     const token = await this.tokens.issue({ user: user.name, groups: user.groups, publicKey, subjects, expiresAt });
     return { token, expiresAt, subjects: [...new Set(allowed)].sort() };
   }
+}
+
+function parseRevision(query: URLSearchParams, name: string): number {
+  const text = query.get(name) ?? '';
+  if (!/^[1-9]\d{0,14}$/.test(text)) throw badRequest(`${name}: must be a revision`);
+  return Number(text);
 }
 
 function validate(body: { readonly publicKey: string } & Record<string, unknown>): SubscriberRequest {

@@ -16,6 +16,8 @@ interface Subscription {
   sent: number;
   /** The subscription ends with this message. */
   lastMessage: number;
+  /** The revision at which its subjects were last looked up. A subject that is new since then begins here, so that its first changes are sent. */
+  updatedAt: number;
 }
 
 /** The position of one subscription in the events of one subject. */
@@ -59,7 +61,14 @@ export class Subscriptions {
   add(id: string, pattern: string): void {
     if (this.byId.has(id)) return;
     if (this.byId.size >= maximumSubscriptions) throw new NatsProtocolError('maximum subscriptions exceeded');
-    const subscription: Subscription = { id, pattern, streams: new Map(), sent: 0, lastMessage: Infinity };
+    const subscription: Subscription = {
+      id,
+      pattern,
+      streams: new Map(),
+      sent: 0,
+      lastMessage: Infinity,
+      updatedAt: this.options.source.revision,
+    };
     this.byId.set(id, subscription);
     this.updateStreams(subscription);
   }
@@ -100,6 +109,7 @@ export class Subscriptions {
       this.closeStream(stream);
     }
     for (const subject of allowed) if (!subscription.streams.has(subject)) this.openStream(subscription, subject);
+    subscription.updatedAt = this.options.source.revision;
   }
 
   private openStream(subscription: Subscription, subject: string): void {
@@ -111,7 +121,7 @@ export class Subscriptions {
     const stream: Stream = {
       subscription,
       subject,
-      revision: this.options.source.revision,
+      revision: subscription.updatedAt,
       isAnnounced: false,
       unsubscribe,
     };
