@@ -33,16 +33,17 @@ export async function expectExampleToGetEveryChange(project: ComposeProject): Pr
   });
   const example = startExample(project.kubeconfig);
   const printed = () =>
-    Array.from(example.output().matchAll(/^(\d+) \w+ default\/counter /gm), ([, revision]) => revision);
+    Array.from(example.output().matchAll(/^(\d+) MODIFIED default\/counter /gm), ([, revision]) => revision);
   // No scheduler takes it, so only this test changes it.
   const spec = { schedulerName: 'none', containers: [{ name: 'main', image: 'none' }] };
   const key = { namespace: 'default', name: 'counter' };
   try {
-    const written = [(await client.create(resources.pods, { metadata: key, spec })).metadata?.resourceVersion];
+    await client.create(resources.pods, { metadata: key, spec });
     await eventually(() => expect(example.output()).toContain('ADDED default/counter'), 120_000);
     const publisher = await findPublisher(project);
     const other = publisher === 'gateway-0' ? 'gateway-1' : 'gateway-0';
     const kills = [];
+    const written: (string | undefined)[] = [];
     for (let count = 1; count <= CHANGES; count++) {
       // Not awaited, so that the kills hit the writes.
       if (count === 300) kills.push(project.kill(publisher), project.kill('nats'));
@@ -56,9 +57,9 @@ export async function expectExampleToGetEveryChange(project: ComposeProject): Pr
     await eventually(() => expect(printed().at(-1)).toBe(written.at(-1)), 90_000);
     expect(printed()).toEqual(written);
     expect(example.output()).toContain('"reconnect"');
-    await client.delete(resources.pods, key);
   } finally {
     example.child.kill('SIGKILL');
+    await eventually(() => client.delete(resources.pods, key), 90_000);
     await client.close();
   }
 }
