@@ -1,6 +1,6 @@
 import { isObject } from '#machinery';
 import { type Moment, type Timeline } from '#timeline/texts';
-import { isCertainlyBefore, lastOf, parseSecond, refine } from './moments';
+import { isCertainlyBefore, lastOf, parseSecond, REACTION_MS, refine } from './moments';
 import { type Action, findNumbering, type Revision, type Rollout } from './rollout';
 
 type Request = NonNullable<Timeline['request']>;
@@ -11,18 +11,21 @@ export interface Beginning {
   readonly acted?: Moment;
   /** What happened before this time belongs to earlier rollouts. */
   readonly notBefore: number;
+  /** Set if the records do not separate a rollback from the rollouts before it. Pods of an earlier rollout may then count as its own. */
+  readonly isUncertain: boolean;
 }
-
-/** Writes within this time of each other are taken for one reaction of a controller. */
-export const REACTION_MS = 2000;
 
 export function findBeginning(rollout: Rollout): Beginning {
   const writes = listTemplateWrites(rollout);
-  const acted = findFirstAction(rollout, writes);
+  const { workload, current, isRollback } = rollout;
+  const { acted, isUncertain = false } =
+    workload.kind === 'Deployment' && current && isRollback
+      ? findRollbackAction(rollout, current, writes)
+      : { acted: findFirstAction(rollout, writes, findFormerActivity(rollout)), isUncertain: isUndoneAtOnce(rollout) };
   const request = findRequest(rollout, writes, acted);
   const notBefore = (acted ?? request?.at ?? findFormerActivity(rollout))?.earliest ?? 0;
   // Timestamps of objects have whole seconds.
-  return { request, acted, notBefore: notBefore - (notBefore % 1000) };
+  return { request, acted, isUncertain, notBefore: notBefore - (notBefore % 1000) };
 }
 
 /** The last write of each field manager that owns a part of the pod template, oldest first. It may have changed another field. */
@@ -35,22 +38,65 @@ function listTemplateWrites({ workload }: Rollout): Request[] {
   return writes.sort((a, b) => a.at.earliest - b.at.earliest);
 }
 
+/** Whether a rollback got its number in the same second as the revision that it undoes. */
+function isUndoneAtOnce({ current, former: [previous], isRollback }: Rollout): boolean {
+  if (!isRollback || current === undefined || previous === undefined) return false;
+  return !isCertainlyBefore(findNumbering(previous), findNumbering(current));
+}
+
 /** The last sign of an earlier rollout. */
 function findFormerActivity({ former, current, actions }: Rollout): Moment | undefined {
   const scaleUps = actions.filter(({ verb, target }) => verb === 'up' && target !== current?.name);
   return lastOf([...former.map(findNumbering), ...scaleUps.map(({ at }) => at)]);
 }
 
-function findFirstAction(rollout: Rollout, writes: readonly Request[]): Moment | undefined {
-  const { workload, current, former, actions, isRollback, isRecreate } = rollout;
-  if (workload.kind !== 'Deployment') return current && refine(findNumbering(current), listOwnTimes(rollout));
-
-  const since = findFormerActivity(rollout);
-  const recent = actions.filter(
-    ({ at }) => at.latest >= (since?.earliest ?? 0) && at.earliest <= (rollout.completed?.latest ?? Infinity),
+/**
+ * A rollback creates no ReplicaSet, so only an event has the time of its first action. If the recorder has combined or dropped events, the
+ * first one that is left may be a later action, or belong to an earlier rollout. The objects then give a range.
+ */
+function findRollbackAction(
+  rollout: Rollout,
+  current: Revision,
+  writes: readonly Request[],
+): { acted?: Moment; isUncertain?: boolean } {
+  const { workload, log, actions, retirement, completed, now } = rollout;
+  const formerActivity = findFormerActivity(rollout);
+  const activityMs = formerActivity?.earliest ?? 0;
+  const end = completed ?? lastOf([retirement?.at, current.written]) ?? now;
+  const write = writes.findLast(({ at }) => at.earliest > (formerActivity?.latest ?? 0) && at.earliest <= end.latest);
+  const hasAllEvents = !log.mayHaveGaps(workload, activityMs);
+  const isRefilled = actions.some(
+    ({ target, isFromZero, at }) => target === current.name && isFromZero && at.latest >= activityMs,
   );
+  // Complete events also reveal a write that came after the request.
+  const since = hasAllEvents && isRefilled ? formerActivity : (write?.at ?? formerActivity);
+  const reported = findFirstAction(rollout, writes, since);
+  if (reported !== undefined && hasAllEvents) return { acted: reported };
+
+  const [sign] = [findFirstNewPod(rollout, since), current.written, retirement?.at]
+    .flatMap((at) => (at && at.latest >= (since?.earliest ?? 0) && at.earliest <= end.latest ? at : []))
+    .sort((a, b) => a.earliest - b.earliest);
+  const isUncertain = write === undefined;
+  if (sign === undefined) return { acted: reported, isUncertain };
+  if (reported !== undefined && !isCertainlyBefore(sign, reported)) {
+    const mayBeEarlierRollout = isUncertain && isCertainlyBefore(reported, sign);
+    return { acted: mayBeEarlierRollout ? { ...reported, latest: sign.latest } : reported, isUncertain };
+  }
+  return { acted: { earliest: (write?.at ?? sign).earliest, latest: sign.latest }, isUncertain };
+}
+
+/** @param since actions before this time belong to earlier rollouts */
+function findFirstAction(rollout: Rollout, writes: readonly Request[], since: Moment | undefined): Moment | undefined {
+  const { workload, current, former, actions, isRollback, isRecreate } = rollout;
+  if (workload.kind !== 'Deployment') return current && refineNumbering(rollout, findNumbering(current));
+
+  // A repeated event has only its second, and may precede any exact time in that second.
+  const recent = actions
+    .filter(({ at }) => at.latest >= (since?.earliest ?? 0) && at.earliest <= (rollout.completed?.latest ?? Infinity))
+    .sort((a, b) => a.at.earliest - b.at.earliest);
   const scaleUp = recent.find(({ verb, target }) => verb === 'up' && target === current?.name);
-  const scaleDowns = recent.filter(({ verb, target }) => verb === 'down' && target === former[0]?.name);
+  // After a stuck rollout or a pause, the old pods may belong to any former ReplicaSet.
+  const scaleDowns = recent.filter(({ verb, target }) => verb === 'down' && former.some(({ name }) => name === target));
   const isRequested = ({ at }: Action, until: Moment): boolean =>
     writes.every((write) => !isCertainlyBefore(at, write.at) || isCertainlyBefore(until, write.at));
   if (current === undefined)
@@ -68,13 +114,16 @@ function findFirstAction(rollout: Rollout, writes: readonly Request[]): Moment |
       isRequested(down, own) &&
       (isWaitedFor ? down.size === 0 : isRollback && own.earliest - down.at.latest <= REACTION_MS),
   );
-  return room?.at ?? own;
+  return room !== undefined && room.at.earliest <= own.earliest ? room.at : own;
 }
 
-/** The times of a StatefulSet's or DaemonSet's actions that cannot belong to the revision before. */
-function listOwnTimes({ actions, former }: Rollout): Moment[] {
+/** The exact time of a StatefulSet's or DaemonSet's first action, if it lies in the second in which the revision got its number. */
+function refineNumbering({ workload, actions, former }: Rollout, numbering: Moment): Moment {
   // An update begins with a deletion.
-  return actions.filter(({ verb }) => former.length === 0 || verb === 'delete').map(({ at }) => at);
+  const times = actions.filter(({ verb }) => former.length === 0 || verb === 'delete').map(({ at }) => at);
+  // A StatefulSet reuses names, so its first action may be a repeated event, which has only its second.
+  const hasRepetition = times.some(({ earliest, latest }) => earliest === numbering.earliest && latest > earliest);
+  return workload.kind === 'StatefulSet' && hasRepetition ? numbering : refine(numbering, times);
 }
 
 /**
@@ -87,7 +136,7 @@ function findRequest(rollout: Rollout, writes: readonly Request[], acted: Moment
   if (created !== undefined && isFirst(current, former))
     return { at: created, manager: writes.find(({ at }) => at.earliest === created.earliest)?.manager };
 
-  const deadline = acted ?? (current && findFirstNewPod(rollout)) ?? rollout.now;
+  const deadline = acted ?? (current && findFirstNewPod(rollout, findFormerActivity(rollout))) ?? rollout.now;
   const write = writes.findLast(({ at }) => !isCertainlyBefore(deadline, at));
   if (write === undefined) return undefined;
   const isLast = write === writes.at(-1);
@@ -102,11 +151,9 @@ function isFirst(current: Revision | undefined, former: readonly Revision[]): bo
   return former.length === 0 && (current?.number ?? 1) === 1;
 }
 
-/** The creation of the first pod after the earlier rollouts. */
-function findFirstNewPod(rollout: Rollout): Moment | undefined {
-  const since = findFormerActivity(rollout)?.earliest ?? 0;
+function findFirstNewPod(rollout: Rollout, since: Moment | undefined): Moment | undefined {
   return rollout.newPods
     .flatMap(({ metadata }) => parseSecond(metadata?.creationTimestamp) ?? [])
     .sort((a, b) => a.earliest - b.earliest)
-    .find(({ latest }) => latest >= since);
+    .find(({ latest }) => latest >= (since?.earliest ?? 0));
 }

@@ -1,9 +1,11 @@
 import { type ReplicaSet } from '#api';
 import { type DeepReadonly, findCondition } from '#machinery';
+import { isPodReady } from '#pods';
 import { type Moment } from '#timeline/texts';
-import { type Beginning, REACTION_MS } from './beginning';
+import { type Beginning } from './beginning';
 import { type Members, minReadyMs } from './members';
-import { isCertainlyBefore, lastOf, type Mark, shift } from './moments';
+import { isCertainlyBefore, isNear, lastOf, type Mark, REACTION_MS, shift } from './moments';
+import { findResumption } from './pauses';
 import { findWarning, type PodPath, shorten, type Wait } from './pod-path';
 import { type Action, isObserved, type Rollout } from './rollout';
 
@@ -18,10 +20,12 @@ export function traceControllers(pod: PodPath, rollout: Rollout, beginning: Begi
   const earlier = members.pods.slice(0, members.pods.indexOf(pod));
   const creation = markCreation(pod, rollout, beginning);
   const isRefused = creation.problem !== undefined;
-  const oldPods: Mark = { phase: 'old-pods', at: pod.created };
+  // With `Recreate`, nothing records when the old pods were gone. So a pause cannot be told apart from their stopping.
+  const stopPhase = isRecreate && findResumption(rollout, acted, acted) !== undefined ? 'idle' : 'old-pods';
+  const oldPods: Mark = { phase: stopPhase, at: pod.created };
   const delays = [
     ...findLateFirstPod(earlier, rollout, beginning, members),
-    ...findIdleTimes([...earlier, pod], rollout, members),
+    ...findIdleTimes([...earlier, pod], rollout, beginning, members),
   ];
 
   const permission = findPermission(pod, earlier, rollout, beginning);
@@ -30,7 +34,7 @@ export function traceControllers(pod: PodPath, rollout: Rollout, beginning: Begi
     const before = delays.filter((delay) => delay.at.earliest <= at.latest);
     const isAtOnce =
       at === acted || at === before.at(-1)?.at || (earlier.length === 0 && !isCertainlyBefore(acted, at));
-    const wait: Mark[] = isAtOnce ? [] : [{ phase: isRecreate ? 'old-pods' : 'strategy', at }];
+    const wait: Mark[] = isAtOnce ? [] : [{ phase: isRecreate ? stopPhase : 'strategy', at }];
     return [...before, ...wait, verb === 'delete' && !isRefused ? oldPods : creation];
   }
   const awaited = earlier.flatMap(({ ready }) => (ready && ready.earliest <= pod.created.latest ? ready : []));
@@ -40,7 +44,7 @@ export function traceControllers(pod: PodPath, rollout: Rollout, beginning: Begi
     const earliest = Math.min(lastOf(awaited)!.earliest, pod.created.earliest);
     return [...delays, { phase: 'strategy', at: { earliest, latest: pod.created.latest } }, creation];
   }
-  if (members.laterCount > 0 && pod.created.earliest - acted.latest > REACTION_MS)
+  if (members.mayLackPods && pod.created.earliest - acted.latest > REACTION_MS)
     return [{ phase: 'unrecorded', at: pod.created }];
   const awaitsOldPods = workload.kind === 'Deployment' ? isRecreate : !hasSurge(rollout);
   return [awaitsOldPods && former.length > 0 && !isRefused ? oldPods : creation];
@@ -58,7 +62,7 @@ function findLateFirstPod(
   beginning: Beginning,
   members: Members,
 ): Mark[] {
-  if (first === undefined || rollout.workload.kind !== 'Deployment' || rollout.isRecreate || members.laterCount > 0)
+  if (first === undefined || rollout.workload.kind !== 'Deployment' || rollout.isRecreate || members.mayLackPods)
     return [];
   const isLate = first.created.earliest - (beginning.acted?.latest ?? Infinity) > REACTION_MS;
   return isLate ? [markCreation(first, rollout, beginning)] : [];
@@ -80,10 +84,18 @@ export function findWait(rollout: Rollout, { acted, notBefore }: Beginning, { po
     return { phase: 'strategy', subject: 'OnDelete' };
   }
   if (isStopping && (isRecreate || workload.kind !== 'Deployment')) return { phase: 'old-pods' };
+  const blocker = findBlockingPod(rollout);
+  if (blocker !== undefined) return { phase: 'strategy', subject: blocker };
   const ready = lastOf(pods.map((pod) => pod.ready));
   if (minReadyMs(rollout) > 0 && ready && ready.latest + minReadyMs(rollout) >= now.earliest)
     return { phase: 'strategy', subject: 'minReadySeconds' };
   return warning === undefined ? { phase: 'idle' } : { phase: 'create', problem: warning };
+}
+
+/** An ordered StatefulSet replaces no pod while an old one is not ready, not even that pod itself. */
+export function findBlockingPod({ workload, oldPods }: Rollout): string | undefined {
+  if (workload.kind !== 'StatefulSet' || workload.spec?.podManagementPolicy === 'Parallel') return undefined;
+  return oldPods.find((pod) => !isPodReady(pod) && pod.metadata?.deletionTimestamp === undefined)?.metadata?.name;
 }
 
 function hasSurge({ workload }: Rollout): boolean {
@@ -118,22 +130,37 @@ function findPermission(
 }
 
 /** The longest times in which all new pods were available, and yet the controller did nothing. Each comes with the wait before it. */
-function findIdleTimes(pods: readonly PodPath[], rollout: Rollout, members: Members): Mark[] {
-  const { workload, current, actions, isRecreate } = rollout;
+function findIdleTimes(
+  pods: readonly PodPath[],
+  rollout: Rollout,
+  { acted, notBefore }: Beginning,
+  members: Members,
+): Mark[] {
+  const { workload, current, isRecreate } = rollout;
+  const actions = rollout.actions.filter(({ at }) => at.latest >= notBefore);
   const largestSize = Math.max(0, ...actions.map(({ target, size = 0 }) => (target === current?.name ? size : 0)));
   // A pod that has been deleted since may have been starting in such a time.
-  if (isRecreate || members.laterCount > 0 || largestSize > rollout.newPods.length) return [];
-  const gaps: { from: Moment; to: Moment }[] = [];
+  if (isRecreate || members.mayLackPods || largestSize > rollout.newPods.length) return [];
+  const gaps: { from: Moment; to: Moment; phase: 'idle' | 'paused' }[] = [];
   let ready: Moment | undefined;
-  for (const pod of pods) {
+  for (const [index, pod] of pods.entries()) {
     if (ready !== undefined) {
       const from = shift(ready, minReadyMs(rollout));
+      // A fast pod is ready in the second of the scaling that created it. That scaling does not end the gap.
       const action = actions.find(
-        ({ verb, at }) => verb !== 'create' && at.latest >= from.earliest && at.earliest <= pod.created.latest,
+        ({ verb, size = Infinity, at }) =>
+          verb !== 'create' &&
+          !(verb === 'up' && size <= index) &&
+          at.latest >= from.earliest &&
+          at.earliest <= pod.created.latest,
       );
       // Without its event, a deletion has no time, and the gap may be that of an old pod which stops slowly.
       const to = action?.at ?? (workload.kind === 'Deployment' ? pod.created : undefined);
-      if (to !== undefined && to.earliest - from.latest > REACTION_MS) gaps.push({ from, to });
+      const resumed = findResumption(rollout, acted, from);
+      const wasAllowedBefore = action?.verb === 'up' && !isNear(action.at, pod.created);
+      if (resumed !== undefined && isNear(resumed, pod.created) && !wasAllowedBefore)
+        gaps.push({ from, to: to && isNear(to, resumed) ? to : pod.created, phase: 'paused' });
+      else if (to !== undefined && to.earliest - from.latest > REACTION_MS) gaps.push({ from, to, phase: 'idle' });
     }
     if (pod.ready === undefined) break;
     ready = lastOf([ready, pod.ready]);
@@ -142,8 +169,8 @@ function findIdleTimes(pods: readonly PodPath[], rollout: Rollout, members: Memb
   const longest = new Set(gaps.toSorted((a, b) => length(b) - length(a)).slice(0, MAX_IDLE_STEPS));
   return gaps
     .filter((gap) => longest.has(gap))
-    .flatMap(({ from, to }): Mark[] => [
+    .flatMap(({ from, to, phase }): Mark[] => [
       { phase: 'strategy', at: from },
-      { phase: 'idle', at: to },
+      { phase, at: to },
     ]);
 }

@@ -1,9 +1,21 @@
 import { findCondition } from '#machinery';
 import type { Moment, Note, Phase, PodSummary, Service, Step, Timeline, WorkloadKind } from '#timeline/texts';
-import { type Beginning, findBeginning, REACTION_MS } from './beginning';
-import { findWait, traceControllers } from './controller-path';
+import { type Beginning, findBeginning } from './beginning';
+import { findBlockingPod, findWait, traceControllers } from './controller-path';
 import { findMembers, type Members, minReadyMs } from './members';
-import { findLongest, lastOf, type Mark, middleOf, spanBetween, stepsThrough, sumByPhase } from './moments';
+import {
+  findLongest,
+  isNear,
+  lastOf,
+  type Mark,
+  middleOf,
+  REACTION_MS,
+  shift,
+  spanBetween,
+  stepsThrough,
+  sumByPhase,
+} from './moments';
+import { explainLateStart, findResumption } from './pauses';
 import { type PodPath } from './pod-path';
 import { type Records } from './records';
 import { describeRollout, type Rollout } from './rollout';
@@ -67,22 +79,29 @@ function listSteps(pod: PodPath | undefined, rollout: Rollout, beginning: Beginn
   const { request, acted, notBefore } = beginning;
   const { now, completed, current } = rollout;
   const marks: Mark[] = [];
-  if (request && acted) marks.push({ phase: 'controller', at: acted, subject: current?.name });
+  if (request && acted) {
+    const phase = explainLateStart(rollout, request.at, acted);
+    marks.push({ phase, at: acted, subject: phase === 'controller' ? current?.name : undefined });
+  }
   if (pod !== undefined) {
     if (request || acted) marks.push(...traceControllers(pod, rollout, beginning, members));
     marks.push(...listPodMarks(pod, members, now));
   }
   const last = marks.at(-1);
   if (members.isComplete) {
-    // The pod that was really last may have been deleted since.
-    const available = (lastOf([last?.at, acted])?.latest ?? Infinity) + minReadyMs(rollout);
-    if (completed && completed.earliest - available > REACTION_MS) {
-      // Pausing and resuming renews the time of completion, so without a sign of lost pods it is only an upper bound.
-      const arePodsLost = pod === undefined || members.laterCount > 0;
-      marks.push({ phase: 'unrecorded', at: arePodsLost ? completed : { ...completed, earliest: 0 } });
+    const done = lastOf([last?.at, acted]);
+    const available = done && shift(done, minReadyMs(rollout));
+    if (completed && available && completed.earliest - available.latest > REACTION_MS) {
+      const resumed = findResumption(rollout, acted, available);
+      // The pod that was really last may have been deleted since.
+      if (members.mayLackPods || (pod === undefined && !members.areAllKept))
+        marks.push({ phase: 'unrecorded', at: completed });
+      else if (resumed && isNear(resumed, completed)) marks.push({ phase: 'paused', at: completed });
+      // The Deployment may also have waited for pods that scaling added, so its completion is only an upper bound.
+      else if (members.laterCount === 0) marks.push({ phase: 'unrecorded', at: { ...completed, earliest: 0 } });
     }
     // Nothing says when a rollout ended whose pods have all been replaced.
-    if (completed === undefined && pod === undefined && members.laterCount > 0) return [];
+    if (completed === undefined && pod === undefined && members.laterCount > 0 && !members.areAllKept) return [];
   } else if (last?.isRunning !== true) {
     marks.push({ ...findWait(rollout, beginning, members), at: now, isRunning: true });
   }
@@ -132,6 +151,10 @@ function listNotes(records: Records, rollout: Rollout, beginning: Beginning, mem
   const { pods, laterCount, isComplete } = members;
   const notes: Note[] = [];
   if (rollout.isRollback) notes.push({ id: 'rollback' });
+  if (members.areAllKept) notes.push({ id: 'pods-kept' });
+  if (members.isUncertain) notes.push({ id: 'pods-uncertain' });
+  const blocker = isComplete ? undefined : findBlockingPod(rollout);
+  if (blocker !== undefined) notes.push({ id: 'old-pod-unready', pod: blocker });
   if (beginning.request === undefined) notes.push({ id: 'request-unknown' });
   if (records.eventsError !== undefined) notes.push({ id: 'events-unread', message: records.eventsError });
   else if (records.areEventsTruncated) notes.push({ id: 'events-truncated' });

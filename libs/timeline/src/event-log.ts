@@ -13,12 +13,17 @@ export interface Occurrence {
   readonly at: Moment;
   /** When the API server stored it, on the API server's clock. */
   readonly storedAt?: Moment;
+  /** How often the event has happened in all. */
+  readonly count: number;
   /** The recorder has merged further events into this one, and their messages are lost. */
   readonly isCombined: boolean;
 }
 
 /** How long an event of a controller may wait to be written, before its time is taken for that of a wrong clock. */
 const WRITE_DELAY_MS = 2000;
+
+/** A recorder writes this many events about an object, and then one every five minutes. */
+const EVENT_BURST = 25;
 
 /** The events of a namespace, by the object that they are about. */
 export class EventLog {
@@ -43,6 +48,14 @@ export class EventLog {
     return corrected.sort(byTime);
   }
 
+  /** Whether the recorder may have combined or dropped events about the object since `time`, or no event of that time is left. */
+  mayHaveGaps(object: DeepReadonly<KubernetesObject>, time: number): boolean {
+    const events = this.byUid.get(object.metadata?.uid) ?? [];
+    const total = events.reduce((sum, event) => sum + countOccurrences(event), 0);
+    const recent = this.fromController(object).filter(({ at }) => at.latest >= time);
+    return total >= EVENT_BURST || recent.length === 0 || recent.some(({ isCombined }) => isCombined);
+  }
+
   /** How far the clock of the object's controller may be behind the API server's, by its last event. 0 if the two agree. */
   controllerLagMs(object: DeepReadonly<KubernetesObject>): number {
     const { at, storedAt } = this.about(object).at(-1) ?? {};
@@ -55,12 +68,17 @@ function byTime({ at: a }: Occurrence, { at: b }: Occurrence): number {
   return a.earliest + a.latest - (b.earliest + b.latest);
 }
 
+function countOccurrences({ series, count }: EventRecord): number {
+  return series?.count ?? count ?? 1;
+}
+
 function listOccurrences(event: EventRecord): Occurrence[] {
   const { reason = '', message = '', metadata, series } = event;
   const isCombined = message.startsWith('(combined from similar events)');
   const container = /\{(.+)\}/.exec(event.involvedObject.fieldPath ?? '')?.[1];
-  const common = { reason, message, container, isCombined, isWarning: event.type === 'Warning' };
-  const isRepeated = (series?.count ?? event.count ?? 1) > 1;
+  const count = countOccurrences(event);
+  const common = { reason, message, container, count, isCombined, isWarning: event.type === 'Warning' };
+  const isRepeated = count > 1;
   const occurrences: Occurrence[] = [];
   const first = findFirstTime(event);
   // The message of a combined event describes only its last occurrence.

@@ -7,6 +7,9 @@ export interface Mark extends Pick<Step, 'phase' | 'subject' | 'problem'> {
   readonly isRunning?: boolean;
 }
 
+/** Writes within this time of each other are taken for one reaction of a controller. */
+export const REACTION_MS = 2000;
+
 /** A component records an event when it has the API's response, which may be in the second after the object's timestamp. */
 const RESPONSE_MS = 250;
 
@@ -26,6 +29,10 @@ export function shift(moment: Moment, ms: number): Moment {
 
 export function isCertainlyBefore(a: Moment, b: Moment): boolean {
   return a.latest < b.earliest;
+}
+
+export function isNear(a: Moment, b: Moment): boolean {
+  return a.earliest - b.latest <= REACTION_MS && b.earliest - a.latest <= REACTION_MS;
 }
 
 /** The first exact candidate in the second of `coarse`, or else `coarse`. */

@@ -100,8 +100,9 @@ export function tracePod(pod: PodRecord, creations: readonly Action[], rollout: 
 
 /** A component records its event when it has the API's response. By then, the next component may have acted already. */
 function notAfter(reported: Moment, next: Moment | undefined): Moment {
-  const isNextFaster = next !== undefined && next.clockErrorMs === undefined && isCertainlyBefore(next, reported);
-  return isNextFaster && next.earliest === next.latest ? next : reported;
+  if (next === undefined || next.clockErrorMs !== undefined || next.earliest !== next.latest) return reported;
+  // The exact time of the next step also orders pods that were created in the same second.
+  return isCertainlyBefore(next, reported) ? next : { ...reported, latest: Math.min(reported.latest, next.latest) };
 }
 
 export function shorten(message: string | undefined): string | undefined {

@@ -3,7 +3,7 @@ import { controllerOf, type DeepReadonly, findCondition, isObject, jsonEquals } 
 import { isPodTerminal } from '#pods';
 import { type Moment } from '#timeline/texts';
 import { EventLog, type Occurrence } from './event-log';
-import { exactly, lastOf, parseSecond } from './moments';
+import { exactly, isCertainlyBefore, lastOf, parseSecond, shift } from './moments';
 import { type PodRecord, type Records, type RevisionRecord, type Workload } from './records';
 
 type Template = DeepReadonly<PodTemplateSpec> | undefined;
@@ -14,6 +14,8 @@ export interface Revision {
   readonly name: string;
   readonly number: number;
   readonly created: Moment;
+  /** The last write apart from the status. For a ReplicaSet, that is its last scaling or renumbering. */
+  readonly written: Moment;
   readonly template: Template;
 }
 
@@ -24,6 +26,8 @@ export interface Action {
   readonly target: string;
   /** The new size of the ReplicaSet. */
   readonly size?: number;
+  /** Whether the ReplicaSet had no pods before. */
+  readonly isFromZero?: boolean;
   readonly at: Moment;
 }
 
@@ -50,10 +54,15 @@ export interface Rollout {
   readonly creatorEvents: readonly Occurrence[];
   /** When the controller found the rollout complete. Only Deployments record that. */
   readonly completed?: Moment;
+  /** Whether a Deployment's condition `Progressing` says nothing about the end of this rollout. `completed` is then undefined. */
+  readonly isCompletionLost: boolean;
+  /** Once all former ReplicaSets are scaled to zero: when the last one was, and how many pods the Deployment wanted then. */
+  readonly retirement?: { readonly at: Moment; readonly replicas?: number };
 }
 
 const REVISION = 'deployment.kubernetes.io/revision';
 const REVISION_HISTORY = 'deployment.kubernetes.io/revision-history';
+const DESIRED_REPLICAS = 'deployment.kubernetes.io/desired-replicas';
 const REVISION_HASH = 'controller-revision-hash';
 
 export function describeRollout({ workload, revisions, pods, events, now }: Records): Rollout {
@@ -74,6 +83,7 @@ export function describeRollout({ workload, revisions, pods, events, now }: Reco
   const ownPods = pods.filter((pod) => owners.has(controllerOf(pod)?.uid) && !isPodTerminal(pod));
   const isNew = (pod: PodRecord): boolean => current !== undefined && belongsTo(pod, current);
   const workloadEvents = log.fromController(workload);
+  const retirement = workload.kind === 'Deployment' ? findRetirement(former) : undefined;
   return {
     workload,
     now,
@@ -87,12 +97,20 @@ export function describeRollout({ workload, revisions, pods, events, now }: Reco
     oldPods: ownPods.filter((pod) => !isNew(pod)),
     actions: workloadEvents.flatMap((event) => parseAction(event) ?? []),
     creatorEvents: workload.kind === 'Deployment' && current ? log.fromController(current.object) : workloadEvents,
-    completed: current && findCompletion(workload, current, log),
+    ...(current ? findCompletion(workload, current, former, retirement, log) : { isCompletionLost: false }),
+    retirement,
   };
 }
 
 export function isObserved({ metadata, status }: Workload): boolean {
   return (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0);
+}
+
+/** When a Deployment last began to progress: at its first rollout, after a pause, or after a failure such as an exceeded deadline. */
+export function findReturnToProgress(workload: Workload): Moment | undefined {
+  if (workload.kind !== 'Deployment') return undefined;
+  const condition = findCondition(workload.status, 'Progressing');
+  return condition?.status === 'True' ? parseSecond(condition.lastTransitionTime) : undefined;
 }
 
 /** When a ControllerRevision got its number. */
@@ -107,7 +125,13 @@ export function findNumbering({ object, created }: Revision): Moment {
 export function parseAction({ reason, message, at }: Occurrence): Action | undefined {
   const [, direction, set, size] = /Scaled (up|down) replica set (\S+) (?:from \d+ )?to (\d+)/.exec(message) ?? [];
   if (reason === 'ScalingReplicaSet' && set !== undefined)
-    return { verb: direction === 'up' ? 'up' : 'down', target: set, size: Number(size), at };
+    return {
+      verb: direction === 'up' ? 'up' : 'down',
+      target: set,
+      size: Number(size),
+      isFromZero: !/ from [1-9]/.test(message),
+      at,
+    };
   const pod = /(?:(?:Created|Deleted) pod:|(?:create|delete) Pod) (\S+)/i.exec(message)?.[1];
   if (pod === undefined) return undefined;
   if (reason === 'SuccessfulCreate') return { verb: 'create', target: pod, at };
@@ -115,8 +139,10 @@ export function parseAction({ reason, message, at }: Occurrence): Action | undef
 }
 
 function toRevision(workload: Workload, object: RevisionRecord): Revision {
-  const { name = '', creationTimestamp, annotations } = object.metadata ?? {};
-  const common = { object, name, created: parseSecond(creationTimestamp) ?? exactly(0) };
+  const { name = '', creationTimestamp, annotations, managedFields = [] } = object.metadata ?? {};
+  const created = parseSecond(creationTimestamp) ?? exactly(0);
+  const writes = managedFields.filter(({ subresource }) => !subresource).map(({ time }) => parseSecond(time));
+  const common = { object, name, created, written: lastOf(writes) ?? created };
   if (workload.kind === 'Deployment') {
     const { spec } = object as DeepReadonly<ReplicaSet>;
     return { ...common, number: Number(annotations?.[REVISION]) || 0, template: spec?.template };
@@ -147,11 +173,43 @@ function isReused(current: Revision, former: readonly Revision[]): boolean {
   return isRenumbered || former.some(({ created }) => created.earliest > current.created.latest);
 }
 
-function findCompletion(workload: Workload, current: Revision, log: EventLog): Moment | undefined {
-  if (workload.kind !== 'Deployment') return undefined;
-  const { reason, message, lastUpdateTime } = findCondition(workload.status, 'Progressing') ?? {};
-  const isComplete = reason === 'NewReplicaSetAvailable' && message?.includes(`"${current.name}"`) === true;
-  if (!isComplete) return undefined;
+/** The controller annotates a ReplicaSet whenever it scales it, and leaves it alone at zero. Unlike events, this record is never dropped. */
+function findRetirement(former: readonly Revision[]): Rollout['retirement'] {
+  const isActive = former.some(({ object }) => (object as DeepReadonly<ReplicaSet>).spec?.replicas !== 0);
+  const [last] = former.toSorted((a, b) => b.written.earliest - a.written.earliest);
+  if (isActive || last === undefined) return undefined;
+  return { at: last.written, replicas: Number(last.object.metadata?.annotations?.[DESIRED_REPLICAS]) || undefined };
+}
+
+function findCompletion(
+  workload: Workload,
+  current: Revision,
+  former: readonly Revision[],
+  retirement: Rollout['retirement'],
+  log: EventLog,
+): Pick<Rollout, 'completed' | 'isCompletionLost'> {
+  if (workload.kind !== 'Deployment') return { isCompletionLost: false };
+  const condition = findCondition(workload.status, 'Progressing');
+  // A Deployment without a progress deadline has no such condition, and a pause overwrites it.
+  if (condition === undefined || workload.spec?.paused === true) return { isCompletionLost: true };
+  const lastScaling = former.length === 0 ? current.created : retirement && lastOf([retirement.at, current.created]);
+  const resumed = findReturnToProgress(workload);
+  if (lastScaling && resumed && isCertainlyBefore(shift(lastScaling, 1000), resumed)) return { isCompletionLost: true };
+  if (condition.reason !== 'NewReplicaSetAvailable') return { isCompletionLost: false };
+
+  // If the controller never sees old and new pods together, it keeps the condition of an earlier rollout.
+  const completed = readCompletionTime(workload, condition.lastUpdateTime, log);
+  const isOwn = condition.message?.includes(`"${current.name}"`) === true;
+  const isOutdated =
+    completed === undefined || (retirement !== undefined && isCertainlyBefore(completed, retirement.at));
+  return isOwn && !isOutdated ? { completed, isCompletionLost: false } : { isCompletionLost: true };
+}
+
+function readCompletionTime(
+  workload: Workload,
+  lastUpdateTime: string | null | undefined,
+  log: EventLog,
+): Moment | undefined {
   // The condition has the controller's clock. The last write of the status, on the API server's clock, cannot be earlier.
   const reported = parseSecond(lastUpdateTime);
   const written = lastOf((workload.metadata?.managedFields ?? []).map(({ time }) => parseSecond(time)));

@@ -149,7 +149,7 @@ describe('the timeline of a Deployment', () => {
     expect(rollback).toMatchObject({
       state: 'complete',
       podCount: 0,
-      notes: [{ id: 'rollback' }, { id: 'later-pods', count: 1 }],
+      notes: [{ id: 'rollback' }, { id: 'pods-kept' }, { id: 'later-pods', count: 1 }],
     });
     expectAbout(rollback.duration, 0);
   });
@@ -169,7 +169,7 @@ describe('the timeline of a Deployment', () => {
     expectAbout(empty.duration, 10);
   });
 
-  it('attributes to the controller the time in which it did not act', async () => {
+  it('names the last pause, and blames no service for an earlier one', async () => {
     const web = await new Workload('Deployment').create({ replicas: 3, ...oneByOne }, 15);
     await web.change({ paused: true }, 2);
     await web.deploy(2, 60);
@@ -178,9 +178,79 @@ describe('the timeline of a Deployment', () => {
     await web.change({ paused: true }, 49);
     await web.change({ paused: false }, 30);
     const timeline = await web.timeline();
-    expect(timeline).toMatchObject({ state: 'complete', longestPhase: 'controller' });
-    expectAbout(totalOf(timeline, 'controller'), 60);
-    expectAbout(totalOf(timeline, 'idle'), 40);
+    expect(timeline).toMatchObject({ state: 'complete', longestPhase: 'idle' });
+    expectAbout(totalOf(timeline, 'idle'), 60);
+    expectAbout(totalOf(timeline, 'paused'), 40);
+    expect(phasesOf(timeline)).not.toContain('controller');
+  });
+
+  it('names a pause before the first pod, and does not count one that delayed nothing', async () => {
+    const web = await new Workload('Deployment').create(oneByOne, 15);
+    for (const tag of [2, 1]) {
+      await web.change({ paused: true }, 0);
+      await web.deploy(tag, 30);
+      await web.change({ paused: false }, 15);
+      const records = await web.records();
+      const timeline = deriveTimeline(records);
+      expect(timeline.steps[0]).toMatchObject({ phase: 'paused', service: undefined });
+      expectAbout(totalOf(timeline, 'paused'), 30);
+      expect(withoutEvents(records).steps[0]?.phase).toBe('paused');
+    }
+    await web.deploy(3, 1);
+    await web.change({ paused: true }, 39);
+    await web.change({ paused: false }, 5);
+    // The controller retires the old ReplicaSet even during a pause, once the new one has all its pods.
+    expect((await web.timeline()).duration?.minMs).toBeLessThan(18_000);
+  });
+
+  it('finds all pods of a rollback whose events were combined or dropped', async () => {
+    const web = await new Workload('Deployment').create({ replicas: 2, ...oneByOne }, 15);
+    await web.change({ replicas: 3 }, 15);
+    // The first rollback keeps only the event "from 2 to 3", which repeats that of the scaling. The last one has no events at all.
+    for (const tag of [2, 3, 1, 2, 3]) {
+      await web.deploy(tag, 25);
+      expect(await web.timeline()).toMatchObject({ state: 'progressing', podCount: 3 });
+      await cluster.advance('10s');
+      const timeline = await web.timeline();
+      expect(timeline).toMatchObject({ state: 'complete', podCount: 3 });
+      expectAbout(timeline.duration, 30);
+    }
+  });
+
+  it('finds all pods of a rollback that takes less than a second', async () => {
+    const web = await new Workload('Deployment').create({ replicas: 2, ...oneByOne }, 5, {}, {});
+    for (const tag of [2, 3]) await web.deploy(tag, 700);
+    await web.change({ replicas: 4 }, 700);
+    // The first scale-ups repeat earlier events, and have only a second. The later actions have exact times.
+    await web.deploy(2, 5);
+    expect(await web.timeline()).toMatchObject({ state: 'complete', podCount: 4 });
+  });
+
+  it('says that undoing a stuck rollout needed no pods, also if the undo only removed a field', async () => {
+    const web = await new Workload('Deployment').create({ replicas: 2, ...oneByOne }, 15);
+    await web.change({ template: { spec: { nodeSelector: { disk: 'none' } } } }, 20);
+    await web.change({ template: { spec: { nodeSelector: null } } }, 5);
+    const records = await web.records();
+    for (const timeline of [deriveTimeline(records), withoutEvents(records)]) {
+      expect(timeline).toMatchObject({ state: 'complete', revision: 3, podCount: 0 });
+      const text = formatTimeline(timeline, alignColumns);
+      expect(text).toContain('No pod had to be created');
+      expect(text).not.toContain('gone');
+    }
+  });
+
+  it('leaves out scaled pods after a pause has overwritten the time of completion', async () => {
+    const web = await new Workload('Deployment').create({ replicas: 2 }, 15);
+    for (const [tag, replicas] of [
+      [2, 3],
+      [3, 4],
+    ] as const) {
+      await web.change({ replicas }, 15);
+      await web.change({ paused: true }, 1);
+      await web.change({ paused: false }, 1);
+      expect(await web.timeline()).toMatchObject({ state: 'complete', podCount: replicas - 1 });
+      await web.deploy(tag, 45);
+    }
   });
 
   it('does not count a pause after the rollout as its time', async () => {
@@ -224,6 +294,31 @@ describe('the timeline of a Deployment', () => {
       expectAbout(totalOf(timeline, 'init'), 20);
       expectAbout(timeline.duration, 30);
     }
+  });
+
+  it('counts the stopping of old pods, and not a pause, with the strategy Recreate', async () => {
+    const slowStop = { 'nestor.dev/fake-termination-delay': '5s' };
+    const web = await new Workload('Deployment').create({ strategy: { type: 'Recreate' } }, 5, {}, slowStop);
+    for (const tag of [2, 1]) await web.deploy(tag, 15);
+    await web.deploy(3, 1);
+    await web.change({ paused: true }, 24);
+    await web.change({ paused: false }, 15);
+    const timeline = await web.timeline();
+    // During the pause, the controller has scaled the newest ReplicaSet up again, so its pod had to stop as well.
+    expectAbout(totalOf(timeline, 'old-pods'), 5);
+  });
+
+  it('ignores a time of completion that is left from an earlier rollout', async () => {
+    const web = await new Workload('Deployment').create({ strategy: { type: 'Recreate' } }, 20);
+    const { status } = (await web.records()).workload as { status: object };
+    for (const tag of [2, 1]) await web.deploy(tag, 20);
+    const records = await web.records();
+    // The controller keeps the old condition if the pods are replaced between two of its passes.
+    const { conditions } = status as { conditions: object[] };
+    const workload = { ...records.workload, status: { ...records.workload.status, conditions } };
+    const timeline = deriveTimeline({ ...records, workload } as Records);
+    expect(timeline).toMatchObject({ state: 'complete', podCount: 1 });
+    expectAbout(timeline.duration, 10);
   });
 
   it('quotes why pods cannot be created', async () => {
@@ -282,6 +377,26 @@ describe('the timeline of a Deployment', () => {
   });
 });
 
+it.each(['Deployment', 'StatefulSet'] as const)(
+  'leaves out a pod from scaling a %s right after its update',
+  async (kind) => {
+    const web = await new Workload(kind).create({ replicas: 2 }, 5, {}, {});
+    await web.deploy(2, 0);
+    while ((await web.timeline()).state !== 'complete') await cluster.advance('100ms');
+    await web.change({ replicas: 3 }, 5);
+    expect(await web.timeline()).toMatchObject({ revision: 2, podCount: 2, notes: [{ id: 'later-pods', count: 1 }] });
+  },
+);
+
+it('names the broken pod that blocks the undo of a StatefulSet', async () => {
+  const web = await new Workload('StatefulSet').create({ replicas: 2 }, 25);
+  await web.deploy(2, 10, { nodeSelector: { disk: 'none' } });
+  await web.deploy(1, 10, { nodeSelector: null });
+  const timeline = await web.timeline();
+  expect(timeline.steps.at(-1)).toMatchObject({ phase: 'strategy', subject: 'web-1', isRunning: true });
+  expect(timeline.notes).toContainEqual({ id: 'old-pod-unready', pod: 'web-1' });
+});
+
 describe.each(['StatefulSet', 'DaemonSet'] as const)('the timeline of a %s', (kind) => {
   const spec = kind === 'StatefulSet' ? { replicas: 2 } : {};
 
@@ -315,6 +430,17 @@ describe.each(['StatefulSet', 'DaemonSet'] as const)('the timeline of a %s', (ki
     await cluster.client.delete(resources.pods, await web.lastPod());
     await cluster.advance('25s');
     expect(formatTimeline(await web.timeline(), alignColumns)).toContain('The records of its rollout are gone');
+  });
+
+  it('leaves out a replacement soon after an update, or says that the records do not tell', async () => {
+    const web = await new Workload(kind).create(spec, 25);
+    await web.deploy(2, 30);
+    await cluster.client.delete(resources.pods, await web.lastPod());
+    await cluster.advance('15s');
+    const records = await web.records();
+    // A StatefulSet's repeated event has lost the time at which the update created the pod.
+    expect(noteIds(deriveTimeline(records))).toEqual([kind === 'DaemonSet' ? 'later-pods' : 'pods-uncertain']);
+    expect(noteIds(withoutEvents(records))).toContain('pods-uncertain');
   });
 
   it('counts the time in which the API refused its pods', async () => {

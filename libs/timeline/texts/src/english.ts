@@ -7,7 +7,7 @@ export const english = {
   strategy: 'strategy',
   strategyStep: 'waits until the strategy allows the next pod',
   idle: 'no progress',
-  idleStep: 'no pod is starting: a controller is stopped or busy, or the rollout is paused',
+  idleStep: 'the records do not tell why: a controller is stopped or busy, or the rollout is paused',
   paused: 'pause',
   pausedStep: 'the rollout is paused',
   'old-pods': 'old pods',
@@ -47,16 +47,22 @@ export const english = {
   pausedAfter: (revision: string, duration: string) => `${revision} is paused. It began ${duration} ago.`,
   stuck: (revision: string, duration: string) =>
     `${revision} has exceeded its progress deadline. It began ${duration} ago.`,
+  rolledOut: (revision: string) => `${revision} is rolled out.`,
   noSteps: (revision: string) => `${revision} is rolled out. The records of its rollout are gone.`,
   longest: (phase: string, duration: string) => `The longest phase: ${phase}, ${duration}.`,
   noLongest: 'The times are too coarse to tell which phase was longest.',
   earlierPods: (phase: string) => `The strategy waited for earlier pods. Their longest phase: ${phase}.`,
-  slowController: 'A controller takes this long only if it is stopped or busy, or if the rollout is paused.',
+  slowController: 'A controller takes this long only if it is stopped or busy.',
   request: 'requests the change',
   running: (step: string) => `${step}, still running`,
   somePods: (shown: number, count: number) => `The ${shown} slowest of ${count} pods`,
 
   rollback: 'This rollout returns to an earlier pod template. Pods that still ran with it are not shown.',
+  'pods-kept': 'No pod had to be created, because all pods still ran with this template.',
+  'pods-uncertain':
+    'The records do not tell whether this rollout created all of these pods. Some may come from scaling, replacement or an earlier rollout.',
+  'old-pod-unready': (pod: string) =>
+    `The StatefulSet replaces no pod while ${pod}, of an earlier revision, is not ready. If that pod cannot become ready, delete it.`,
   'request-unknown': 'The time of the request is not recorded, so the timeline begins later.',
   'events-missing':
     'Some events are missing; they expire after an hour. Without them, steps are merged and times have whole seconds.',

@@ -22,7 +22,8 @@ const podPhases: readonly Phase[] = [
 export function summarize(timeline: Timeline, t: Texts): string[] {
   const { state, duration, totals, longestPhase, longestPhaseOfEarlierPods } = timeline;
   const revision = timeline.revision === undefined ? t.newRevision : t.revision(timeline.revision);
-  if (duration === undefined) return [t.noSteps(revision)];
+  const areAllKept = timeline.notes.some(({ id }) => id === 'pods-kept');
+  if (duration === undefined) return [areAllKept ? t.rolledOut(revision) : t.noSteps(revision)];
   const headline = t[state === 'paused' ? 'pausedAfter' : state](revision, formatSpan(duration));
   const longest = totals.find(({ phase }) => phase === longestPhase);
   if (longest === undefined) return [headline, t.noLongest];
@@ -42,6 +43,7 @@ export function describeNotes({ notes }: Timeline, t: Texts): string[] {
   return notes.map((note) => {
     if ('count' in note) return t[note.id](note.count);
     if ('message' in note) return t[note.id](note.message);
+    if ('pod' in note) return t[note.id](note.pod);
     if (!('node' in note)) return t[note.id];
     const ms = Math.abs(note.aheadMs);
     return t[note.aheadMs > 0 ? 'clockAhead' : 'clockBehind'](note.node, formatSpan({ minMs: ms, maxMs: ms }));

@@ -69,8 +69,17 @@ export interface PodSummary {
 
 /** Something that limits what the timeline can say. */
 export type Note =
-  | { readonly id: 'rollback' | 'request-unknown' | 'events-missing' | 'events-truncated' }
+  | {
+      readonly id:
+        | 'rollback'
+        | 'pods-kept'
+        | 'pods-uncertain'
+        | 'request-unknown'
+        | 'events-missing'
+        | 'events-truncated';
+    }
   | { readonly id: 'events-unread'; readonly message: string }
+  | { readonly id: 'old-pod-unready'; readonly pod: string }
   | { readonly id: 'later-pods' | 'readiness-changed' | 'unready-now'; readonly count: number }
   | { readonly id: 'clock-differs'; readonly node: string; /** Negative if it is behind. */ readonly aheadMs: number };
 
