@@ -1,7 +1,13 @@
-import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 
-/** Nestor's version. Read it at the start, because an upgrade replaces the file while older processes still run. */
+/**
+ * Nestor's version, from the package that has this code: `nestor` or `@nestor/testing`. Read it at the start, because an upgrade replaces the
+ * file while older processes still run.
+ */
 export function readVersion(): string {
-  return (createRequire(join(__dirname, 'version.js'))('nestor/package.json') as { readonly version: string }).version;
+  let directory = __dirname;
+  while (!existsSync(join(directory, 'package.json')) && dirname(directory) !== directory)
+    directory = dirname(directory);
+  return (JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')) as { readonly version: string }).version;
 }
