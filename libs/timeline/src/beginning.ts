@@ -114,7 +114,12 @@ function findFirstAction(rollout: Rollout, writes: readonly Request[], since: Mo
       isRequested(down, own) &&
       (isWaitedFor ? down.size === 0 : isRollback && own.earliest - down.at.latest <= REACTION_MS),
   );
-  return room !== undefined && room.at.earliest <= own.earliest ? room.at : own;
+  if (room === undefined || room.at.earliest > own.earliest) return own;
+  // The revision before this one may have caused that scale-down, if it got its number at the same time.
+  const [previous] = former;
+  const mayBeEarlierRollout =
+    isRollback && previous !== undefined && !isCertainlyBefore(findNumbering(previous), room.at);
+  return mayBeEarlierRollout ? { earliest: room.at.earliest, latest: own.latest } : room.at;
 }
 
 /** The exact time of a StatefulSet's or DaemonSet's first action, if it lies in the second in which the revision got its number. */
