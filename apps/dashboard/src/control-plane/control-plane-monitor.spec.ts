@@ -13,7 +13,8 @@ import { type Service } from './model';
 function setUp() {
   const clock = new FakeClock();
   const bus = createInProcessBus({ clock, random: () => 0 });
-  const monitor = new ControlPlaneMonitor(bus, clock);
+  const pingDatabase = jest.fn(() => Promise.resolve());
+  const monitor = new ControlPlaneMonitor(bus, clock, pingDatabase);
   /** The replicas that respond, by `service@instance`. */
   const running = new Map<string, Partial<ReplicaState>>([['dashboard@a:1', {}]]);
   let surveys = 0;
@@ -40,7 +41,7 @@ function setUp() {
     await clock.advance(5_500);
     return Object.fromEntries((await plane).services.map((service) => [service.name, service]));
   }
-  return { clock, bus, monitor, running, read, healthyParts, countSurveys: () => surveys };
+  return { clock, bus, monitor, running, read, healthyParts, pingDatabase, countSurveys: () => surveys };
 }
 
 describe('ControlPlaneMonitor', () => {
@@ -54,6 +55,16 @@ describe('ControlPlaneMonitor', () => {
     expect(isListening()).toBe(true);
     await clock.advance(60_000);
     expect([countSurveys(), isListening()]).toEqual([1, false]);
+  });
+
+  it('shows a database that refuses or hangs as down, and sends a hanging one no second query', async () => {
+    const { read, pingDatabase } = setUp();
+    expect((await read())['postgres']?.health).toBe('working');
+    pingDatabase.mockRejectedValueOnce(new Error('connection refused'));
+    expect((await read())['postgres']).toMatchObject({ health: 'down', replicas: [{ detail: 'connection refused' }] });
+    pingDatabase.mockClear().mockReturnValue(new Promise(() => undefined));
+    for (const services of [await read(), await read()]) expect(services['postgres']?.health).toBe('down');
+    expect(pingDatabase).toHaveBeenCalledTimes(1);
   });
 
   it('computes rates and the lag from two readings, and no rate across a restart', async () => {

@@ -4,6 +4,7 @@ import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#
 import { scaleTimeout } from '#machinery';
 import { ApiServers } from '../cluster/api-servers';
 import { type DashboardConfig } from '../config';
+import { DatabaseService } from '../database/database.service';
 import { type Session } from '../sessions/session';
 import { CurrentSession } from '../sessions/session.guard';
 import type { ControlPlaneMonitor } from './control-plane-monitor';
@@ -19,6 +20,7 @@ export class ControlPlaneController implements OnModuleDestroy {
 
   constructor(
     private readonly apiServers: ApiServers,
+    private readonly database: DatabaseService,
     @InjectConfig() private readonly config: Pick<DashboardConfig, 'bus'>,
     @InjectDependencies() private readonly dependencies: ControllerDependencies,
   ) {}
@@ -28,7 +30,10 @@ export class ControlPlaneController implements OnModuleDestroy {
     // The gateway refuses users who may not see the control plane, so they cause no survey.
     const parts = (await this.apiServers.fetchFromFastest(credentials, partsPath, TIMEOUT_MS)) as PartsReport;
     this.monitor ??= import('./control-plane-monitor.js').then(
-      (loaded) => new loaded.ControlPlaneMonitor(this.config.bus, this.dependencies.clock),
+      (loaded) =>
+        new loaded.ControlPlaneMonitor(this.config.bus, this.dependencies.clock, () =>
+          this.database.source.query('SELECT 1'),
+        ),
     );
     return (await this.monitor).describe(parts);
   }

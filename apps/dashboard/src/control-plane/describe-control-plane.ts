@@ -7,6 +7,8 @@ import { type SurveyedReplica } from './service-survey';
 export interface Reading {
   readonly parts: PartsReport;
   readonly surveyed: readonly SurveyedReplica[];
+  /** The dashboard's PostgreSQL. */
+  readonly database: ProbedReplica;
 }
 
 /** A replica, however it was asked. It has `absence` or an `error` if it has not responded. */
@@ -54,7 +56,7 @@ export function describeControlPlane(reading: Reading, previous: Reading | undef
   };
 }
 
-function observe({ parts, surveyed }: Reading): Observation[] {
+function observe({ parts, surveyed, database }: Reading): Observation[] {
   const probed = (service: string, replicas: readonly ProbedReplica[]): Observation[] =>
     replicas.map((replica) => ({ ...replica, service, id: `${service}@${replica.name}` }));
   const isBusSilent = surveyed.every(({ silentForMs }) => silentForMs !== undefined);
@@ -72,6 +74,7 @@ function observe({ parts, surveyed }: Reading): Observation[] {
     ...probed('gateway', parts.gateways),
     ...probed('broker', parts.brokers),
     ...probed('node-agent', parts.nodeAgents),
+    ...probed('postgres', [database]),
     ...(parts.ownServices ?? []).map(({ name, state }) => ({ service: name, id: name, name: '', state })),
     ...onBus,
   ];
