@@ -27,7 +27,7 @@ const USUAL_PORT = 8443;
 const RESPONSE_MS = 30_000;
 const advice: Readonly<Record<number, string>> = {
   403: `An administrator can allow get and post on the non-resource URL ${path}; see docs/develop/dashboard.md`,
-  404: 'Only current versions of nestor server offer it; name the dashboard of another cluster with --server',
+  404: 'Only current versions of nestor server offer it; name the dashboard of another cluster with --server. For docker-compose.yml, docker compose run --rm info prints a link',
 };
 
 /** Starts the dashboard of a cluster of servers, unless it runs. Throws a UserError if that fails. */

@@ -152,7 +152,7 @@ export class ServersClient {
     sent.setHeader('user-agent', 'nestor');
     sent.once('timeout', () => sent.destroy(new Error(`timed out after ${SILENCE_MS / 1000} s`)));
     return new Promise((resolve, reject) => {
-      const advice = 'sudo nestor status on a server works without it';
+      const advice = 'if the cluster has servers, sudo nestor status on one of them works without it';
       sent.on('error', ({ message }) =>
         reject(new UserError(`cannot reach the API at ${server}: ${message}; ${advice}`)),
       );
