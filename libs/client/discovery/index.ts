@@ -1,1 +1,1 @@
-export { Discovery } from './src/discovery';
+export { Discovery, hasName } from './src/discovery';

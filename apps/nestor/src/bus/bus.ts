@@ -4,7 +4,7 @@ import { eventSubject } from '#bus';
 import {
   describeChange,
   findSubjects,
-  findUnwantedSubjects,
+  listUnwantedSubjects,
   saveCredentials,
   type SubjectChange,
   watchBus,
@@ -33,7 +33,7 @@ export async function watch(
   };
   await withCluster(access, async (client) => {
     const subjects = await findSubjects(client, names, namespace !== undefined);
-    const except = subjects === undefined ? await findUnwantedSubjects(client, namespace !== undefined) : [];
+    const except = subjects === undefined ? listUnwantedSubjects(namespace !== undefined) : [];
     await withInterruption((signal) =>
       watchBus({
         access,

@@ -1,4 +1,4 @@
-import { formatGroupVersion, parseGroupVersion, type Resource } from '#api';
+import { formatGroupVersion, parseGroupVersion, type Resource, type ResourceDefinition } from '#api';
 import { type ObjectClient } from '#client';
 import { ApiError, type KubernetesObject, nearestName } from '#machinery';
 
@@ -42,12 +42,7 @@ export class Discovery {
    * `deployments.apps`.
    */
   byName(name: string): Promise<ServedResource> {
-    const wanted = name.toLowerCase();
-    return this.find(name, ({ plural, singular, shortNames, kind, group }) =>
-      [plural, singular, kind.toLowerCase(), ...shortNames].some(
-        (known) => known === wanted || `${known}.${group}` === wanted,
-      ),
-    );
+    return this.find(name, (resource) => hasName(resource, name));
   }
 
   /** The resources as of the first use since `invalidate`. */
@@ -112,6 +107,13 @@ export class Discovery {
   private async get<T>(path: string): Promise<T> {
     return (await this.client.raw({ method: 'GET', path })) as T;
   }
+}
+
+/** Whether kubectl accepts this name for the resource. */
+export function hasName({ plural, singular, shortNames, kind, group }: ResourceDefinition, name: string): boolean {
+  const wanted = name.toLowerCase();
+  const names = [plural, singular, kind.toLowerCase(), ...shortNames];
+  return names.some((known) => known === wanted || `${known}.${group}` === wanted);
 }
 
 /** @param wanted a name, or an apiVersion and a kind */

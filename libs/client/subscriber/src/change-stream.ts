@@ -140,13 +140,13 @@ export class ChangeStream {
 
   private apply({ rev, events }: BusMessage, after: number): Change[] {
     this.revision = Math.max(after, rev);
+    const wanted = events.filter(({ revision, object }) => revision > after && this.isWanted(object));
+    return wanted.map((event) => this.record(event, false));
+  }
+
+  private isWanted({ metadata }: DeepReadonly<KubernetesObject>): boolean {
     const { namespace } = this.options;
-    return events
-      .filter(
-        ({ revision, object }) =>
-          revision > after && (namespace === undefined || object.metadata?.namespace === namespace),
-      )
-      .map((event) => this.record(event, false));
+    return namespace === undefined || metadata?.namespace === namespace;
   }
 
   private async list(): Promise<ObjectPage> {
@@ -156,7 +156,7 @@ export class ChangeStream {
     try {
       do {
         page = await this.get<ObjectPage>(busObjectsPath, { ...query, continue: page?.continue });
-        objects.push(...page.objects);
+        objects.push(...page.objects.filter((object) => this.isWanted(object)));
       } while (page.continue !== undefined);
     } catch (error) {
       // The store no longer has that revision, or has gone back before it.
