@@ -42,7 +42,10 @@ export async function createProject(kind: keyof typeof templates, path: string):
     throw new UserError(`"${name}" cannot name ${kind === 'operator' ? 'an' : 'a'} ${kind}: use ${rule}`);
   }
   if (existsSync(directory)) throw new UserError(`${path} exists already: choose another name, or remove it`);
-  if (!existsSync(source)) throw new UserError('this installation has no project template: install Nestor with npm');
+  if (!existsSync(source))
+    throw new UserError(
+      'this installation has no project template: install Nestor with npm, or run npm run link in a clone',
+    );
   requirePackages(template.packages);
   const created = await mkdir(directory, { recursive: true });
   try {

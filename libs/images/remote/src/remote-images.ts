@@ -178,7 +178,7 @@ export class RemoteImages {
   private explain(cause: unknown): UserError {
     if (hasReason(cause, 'NotFound') && !cause.status.details?.kind)
       return new UserError(
-        `the cluster at ${this.access.server} takes no uploads; that needs nestor server, in a version that has them`,
+        `the cluster at ${this.access.server} takes no uploads; that needs nestor server, in a version that has them. The nodes of docker-compose.yml use this machine's Docker, so docker build is enough for them`,
       );
     const advice = hasReason(cause, 'Forbidden')
       ? '\nThe ClusterRoles edit and nestor:image-uploader allow uploads; -n selects the namespace.'
