@@ -24,6 +24,7 @@ import * as busInformer from '../../../../libs/controller/src/bus-informer';
 import * as jsonText from '../../../../libs/machinery/src/json-text';
 import * as busKeys from '../../../../libs/pki/src/bus-operator';
 import * as hostMutex from '../../../../libs/process/src/host-mutex';
+import * as version from '../../../../libs/process/src/version';
 import * as fakeRuntime from '../../../../libs/runtime/src/fake/fake-runtime';
 import * as extensionServer from '../../../../libs/serving/extension-server/src/server-config';
 import * as storeConnect from '../../../../libs/store/connect';
@@ -70,6 +71,8 @@ function separateProcesses(): void {
   loadForEachProcess('apps/gateway/src/core/request/request-batch.ts');
   loadForEachProcess('apps/node-agent/src/node-agent.module.ts');
   replace(hostMutex, 'holdHostMutex', () => async () => ({ release: () => Promise.resolve() }));
+  // Simulated machines have no installation.
+  replace(version, 'readVersion', () => () => '0.0.0');
   // Nest's generator keeps random digits from one run for the next.
   divert(createRequire(require.resolve('@nestjs/core'))('uid') as object, 'uid', () => `id-${lastId++}`);
   // The first call begins to measure the real process.
