@@ -150,3 +150,4 @@ export {
   runSubcommand,
   type SubcommandStreams,
 } from './src/subcommand';
+export { findDenied } from './src/administration/denied-permissions';

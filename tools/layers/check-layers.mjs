@@ -8,7 +8,7 @@ import readOptions from 'dependency-cruiser/config-utl/extract-depcruise-options
 import readTsConfig from 'dependency-cruiser/config-utl/extract-ts-config';
 
 /** The command line parses, asks and prints. What decides or acts belongs to a library, or to the app that owns it. */
-const MAX_CLI_LINES = 6200;
+const MAX_CLI_LINES = 6000;
 /** The server offers whole operations, and not their steps. */
 const MAX_SERVER_EXPORTS = 30;
 

@@ -2,21 +2,20 @@ import { once } from 'node:events';
 import { type Command } from 'commander';
 import { eventSubject } from '#bus';
 import {
-  describeChange,
   findSubjects,
+  formatChange,
+  formatChangeAsJson,
+  formatSubjects,
   listUnwantedSubjects,
   saveCredentials,
   type SubjectChange,
   watchBus,
 } from '#client/subscriber';
 import { type AdministratorOptions, withCluster } from '#cluster';
-import { countOf, keyOf } from '#machinery';
 import { type OutputOptions, printJson, shellWord, withInterruption } from '#terminal';
 import { callerAccess } from '../options/caller';
 
 type Options = AdministratorOptions & OutputOptions;
-
-const widths = [8, 6, 8, 13, 30];
 
 export async function watch(
   names: readonly string[],
@@ -28,7 +27,8 @@ export async function watch(
   // The reader has gone, as `head` does.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(error.code === 'EPIPE' ? 0 : 1));
   const onChanges = async (changes: readonly SubjectChange[]): Promise<void> => {
-    for (const change of changes) printChange(change, output);
+    for (const change of changes)
+      console.log(output === 'json' ? formatChangeAsJson(change) : formatChange(change, new Date()));
     if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain');
   };
   await withCluster(access, async (client) => {
@@ -42,7 +42,7 @@ export async function watch(
         except,
         namespace,
         includesExisting: options.existing,
-        onReady: (watched) => console.error(`Watching ${describeSubjects(watched)}. Ctrl-C ends this.`),
+        onReady: (watched) => console.error(`Watching ${formatSubjects(watched)}. Ctrl-C ends this.`),
         onChanges,
         onProblem: (message) => console.error(`Note: ${message}`),
         signal,
@@ -66,20 +66,7 @@ export async function writeCredentials(
   const example = subjects.find((subject) => subject === eventSubject('', 'pods')) ?? subjects[0] ?? '';
   const flags = ['--server', webSocketUrl, '--creds', credsFile, ...(caFile === undefined ? [] : ['--tlsca', caFile])];
   console.log(
-    `${credsFile} is good for ${describeSubjects(subjects)}, until ${expiresAt}. To subscribe with the NATS CLI:`,
+    `${credsFile} is good for ${formatSubjects(subjects)}, until ${expiresAt}. To subscribe with the NATS CLI:`,
   );
   console.log(`  ${['nats', 'subscribe', ...flags, example].map(shellWord).join(' ')}`);
-}
-
-function describeSubjects(subjects: readonly string[]): string {
-  return subjects.length <= 3 ? subjects.join(', ') : countOf(subjects.length, 'subject');
-}
-
-function printChange(change: SubjectChange, output: Options['output']): void {
-  const { subject, type, revision, object, isListed } = change;
-  if (output === 'json') return console.log(JSON.stringify({ subject, type, revision, isListed, object }));
-  const time = new Date().toTimeString().slice(0, 8);
-  const cells = [time, String(revision), type, object.kind ?? '', keyOf(object), describeChange(change)];
-  const padded = cells.map((cell, column) => cell.padEnd(widths[column] ?? 0));
-  console.log(padded.join('  ').trimEnd());
 }

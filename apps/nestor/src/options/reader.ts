@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { resources } from '#api';
-import { type ClusterAccess, createKubeconfigClient, type ObjectClient } from '#client';
+import { type ClusterAccess } from '#client';
 import {
   type AdministratorOptions,
   dataDirectory,
+  findDenied,
   isLocalCluster,
   isServerDirectory,
   machineServerRoot,
@@ -14,11 +14,8 @@ import {
   serverDirectory,
 } from '#cluster';
 import { type Permission, type Problem, type Reader } from '#diagnosis';
-import { ApiError } from '#machinery';
 
 const administration: Permission = { verb: '*', group: '*', resource: '*' };
-/** Steps beyond these are printed as if the user could take them. */
-const MAX_REVIEWS = 30;
 
 /** The reader of a command that has used the administrator's kubeconfig in a data directory. */
 export function readerOfDirectory(dataDir: string): Reader {
@@ -73,27 +70,4 @@ export async function findReader(options: AdministratorOptions, problems: readon
 async function isOwnAdministrator(access: ClusterAccess, dataDir: string): Promise<boolean> {
   if (access.cert === undefined || !existsSync(dataDirectory(dataDir).kubeconfig)) return false;
   return access.cert === (await readCredentials({ dataDir })).cert;
-}
-
-/** @returns the permissions that the user lacks, as JSON */
-async function findDenied(access: ClusterAccess, permissions: readonly Permission[]): Promise<Set<string>> {
-  const distinct = [...new Map(permissions.map((one) => [JSON.stringify(one), one]))].slice(0, MAX_REVIEWS);
-  const client = createKubeconfigClient(access, { userAgent: 'nestor', connections: 1, isShortLived: true });
-  try {
-    const denials = distinct.map(async ([key, permission]) => ((await isAllowed(client, permission)) ? [] : key));
-    return new Set((await Promise.all(denials)).flat());
-  } finally {
-    await client.close();
-  }
-}
-
-/** True also if the review fails: the step's own command then tells the user. */
-async function isAllowed(client: ObjectClient, resourceAttributes: Permission): Promise<boolean> {
-  try {
-    const review = await client.create(resources.selfSubjectAccessReviews, { spec: { resourceAttributes } });
-    return review.status?.allowed !== false;
-  } catch (error) {
-    if (error instanceof ApiError) return true;
-    throw error;
-  }
 }

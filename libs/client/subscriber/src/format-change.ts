@@ -1,5 +1,6 @@
-import { isObject, jsonEquals } from '#machinery';
+import { countOf, isObject, jsonEquals, keyOf } from '#machinery';
 import { type Change } from './change-stream';
+import { type SubjectChange } from './watch-bus';
 
 const deepestPath = 2;
 const mostPaths = 3;
@@ -7,8 +8,27 @@ const longestValue = 40;
 /** These change with other fields. */
 const ignoredPaths = new Set(['metadata.resourceVersion', 'metadata.generation']);
 
+/** Fixed, because the lines are printed as they come. */
+const columnWidths = [8, 6, 8, 13, 30];
+
+export function formatChange(change: Change, receivedAt: Date): string {
+  const { type, revision, object } = change;
+  const time = receivedAt.toTimeString().slice(0, 8);
+  const cells = [time, String(revision), type, object.kind ?? '', keyOf(object), describeChange(change)];
+  const padded = cells.map((cell, column) => cell.padEnd(columnWidths[column] ?? 0));
+  return padded.join('  ').trimEnd();
+}
+
+export function formatChangeAsJson({ subject, type, revision, isListed, object }: SubjectChange): string {
+  return JSON.stringify({ subject, type, revision, isListed, object });
+}
+
+export function formatSubjects(subjects: readonly string[]): string {
+  return subjects.length <= 3 ? subjects.join(', ') : countOf(subjects.length, 'subject');
+}
+
 /** The fields in which an object differs from its last state, with their new values where these are short: `spec.nodeName=node-0`. */
-export function describeChange({ type, object, previous }: Change): string {
+function describeChange({ type, object, previous }: Change): string {
   if (type !== 'MODIFIED') return '';
   const paths = listDifferences(previous, object, []);
   const more = paths.length > mostPaths ? [`and ${paths.length - mostPaths} more`] : [];
