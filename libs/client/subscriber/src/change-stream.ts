@@ -156,7 +156,7 @@ export class ChangeStream {
     try {
       do {
         page = await this.get<ObjectPage>(busObjectsPath, { ...query, continue: page?.continue });
-        objects.push(...page.objects.filter((object) => this.isWanted(object)));
+        objects.push(...page.objects);
       } while (page.continue !== undefined);
     } catch (error) {
       // The store no longer has that revision, or has gone back before it.

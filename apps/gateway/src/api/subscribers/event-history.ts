@@ -91,6 +91,9 @@ export class EventHistory {
       parseListOptions(query, false),
       responseBytes,
     );
+    // The reader ignores the namespace for a cluster-scoped resource, but none of its objects is in that namespace.
+    if (namespace !== '' && !resource.definition.namespaced)
+      return { rev: Number(metadata.resourceVersion), objects: [] };
     const objects = items.map((item) => toPublished(resource, item));
     return { rev: Number(metadata.resourceVersion), objects, continue: metadata.continue };
   }

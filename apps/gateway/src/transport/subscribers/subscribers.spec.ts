@@ -282,6 +282,12 @@ describe('a subscriber', () => {
   });
 });
 
+it('lists no cluster-scoped objects for a namespace', async () => {
+  const path = `${busObjectsPath}?subject=nestor.event.core.namespaces`;
+  expect((await harness.call('GET', path)).body.objects).not.toEqual([]);
+  expect((await harness.call('GET', `${path}&namespace=default`)).body.objects).toEqual([]);
+});
+
 describe('a replay', () => {
   const replay = (at: Harness, after: number) => at.call('GET', `${busReplayPath}?subject=${subject}&after=${after}`);
 
