@@ -9,5 +9,5 @@ export interface Delivery {
   readonly client: Pick<ObjectClient, 'raw'>;
 }
 
-/** By message. The transport gives interceptors nothing but the message and its subject, and handlers should see the message as it was sent. */
+/** The deliveries, keyed by their message object. The transport gives interceptors nothing but the message and its subject, and handlers should see the message as it was sent. */
 export const deliveries = new WeakMap<object, Delivery>();

@@ -55,7 +55,7 @@ function markCreation({ name, created }: PodPath, { creatorEvents }: Rollout, { 
   return { phase: 'create', at: created, subject: name, problem: findWarning(events) };
 }
 
-/** The creation of a Deployment's first new pod, if it was late. That time belongs to the ReplicaSet controller, not to the strategy. */
+/** A step for the delay before a Deployment's first new pod was created, if there was one. The ReplicaSet controller caused it, not the rollout strategy. */
 function findLateFirstPod(
   [first]: readonly PodPath[],
   rollout: Rollout,

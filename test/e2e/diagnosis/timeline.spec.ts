@@ -17,7 +17,7 @@ const oneByOne = { strategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
 let cluster: Cluster;
 let workloadCount = 0;
 
-/** A workload in a namespace of its own. Each change lets some seconds pass. */
+/** A test workload in its own namespace. Its methods advance the cluster's clock after each change. */
 class Workload {
   readonly key = { namespace: `team-${++workloadCount}`, name: 'web' };
 

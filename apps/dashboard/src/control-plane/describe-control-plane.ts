@@ -3,7 +3,7 @@ import { groupBy, scaleTimeout } from '#machinery';
 import { type ControlPlane, type Figures, type Health, type Replica, type Service } from './model';
 import { type SurveyedReplica } from './service-survey';
 
-/** All that was found out at one time. */
+/** The results of one round of probes and surveys. */
 export interface Reading {
   readonly parts: PartsReport;
   readonly surveyed: readonly SurveyedReplica[];
@@ -11,7 +11,7 @@ export interface Reading {
   readonly database: ProbedReplica;
 }
 
-/** A replica, however it was asked. It has `absence` or an `error` if it has not responded. */
+/** A replica that a gateway has probed, or that was surveyed on the bus. It has `absence` or an `error` if it has not responded. */
 interface Observation extends ProbedReplica {
   readonly service: string;
   /** Unique among all replicas that respond. */

@@ -28,7 +28,7 @@ interface HeardReplica {
   readonly heardAt: number;
 }
 
-/** Time for replicas that nobody has expected. */
+/** How long a survey waits for responses of replicas that it does not know yet. */
 const LEAST_WAIT_MS = 300;
 const RESPONSE_MS = scaleTimeout(3_000);
 /** Without a survey for this long, nobody is looking. */

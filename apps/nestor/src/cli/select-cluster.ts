@@ -33,7 +33,7 @@ const changesDirectory = /^(up|down|snapshot \w+|node (join|reset)|store (trio|s
 const needsName = /^(up|config|down|snapshot restore|node \w+|store trio)$/;
 /** These take a context of the kubeconfig in the data directory. */
 const combinesContext = /^(why|timeline|bus \w+|compose [\w-]+)$/;
-/** Commands that only read, with the caller's own rights: kubectl's current context selects their cluster. */
+/** These commands use kubectl's current context by default, instead of the cluster in the data directory. */
 const followsKubectl = /^(why|timeline|bus \w+)$/;
 const worksFromLaptop = /^(image|status|spread|server backup|volume|team|user)\b/;
 

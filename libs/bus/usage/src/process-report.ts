@@ -11,7 +11,7 @@ export interface ProcessReport {
   readonly instance: string;
   /** Prometheus' text format, compressed with gzip, in base64. */
   readonly metrics?: string;
-  /** Set in the response to a `ProcessSurvey`. */
+  /** The process's version, queue and health. Present only when the dashboard has asked for them with a `ProcessSurvey`. */
   readonly state?: ReplicaState;
 }
 

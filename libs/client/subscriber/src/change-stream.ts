@@ -116,7 +116,8 @@ export class ChangeStream {
       if (this.revision === revision) await delay(this.options.clock, retryDelays.firstMs);
       return replayed;
     }
-    // A subscription that begins in the past comes from a gateway that lags, or from a store that has gone back. A replay tells which.
+    // A new subscription starts at an older revision than the reader's if the gateway's cache lags, or if the store was restored.
+    // In the second case the replay fails with Expired, which causes a new list.
     const isInThePast = message.prev === message.rev && message.rev < revision;
     const changes = isInThePast ? await this.replay(revision) : this.apply(message, revision);
     if (this.queue[0] === next) {
@@ -159,7 +160,7 @@ export class ChangeStream {
         objects.push(...page.objects);
       } while (page.continue !== undefined);
     } catch (error) {
-      // The store no longer has that revision, or has gone back before it.
+      // That revision was compacted, or the store was restored to an earlier one. The next attempt lists the latest state.
       if (hasReason(error, 'Expired') || hasReason(error, 'Timeout')) this.beganAt = undefined;
       throw error;
     }

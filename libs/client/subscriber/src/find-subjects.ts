@@ -5,7 +5,8 @@ import { Discovery, hasName } from '#client/discovery';
 import { ApiError, errorMessage, UserError } from '#machinery';
 
 /**
- * The subjects of resources that are named as for kubectl: `pods`, `deploy,rs`. Subjects stay as they are. Undefined without names.
+ * Converts resource names as kubectl takes them (`pods`, `deploy,rs`) to NATS subjects. A name that is a subject already is kept.
+ * Returns undefined if there are no names.
  * @param needsNamespaces rejects resources whose objects are in no namespace
  */
 export async function findSubjects(

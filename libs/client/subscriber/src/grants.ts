@@ -24,7 +24,7 @@ export async function requestGrant(client: Pick<ObjectClient, 'raw'>, request: G
   return { ...(response as SubscriberGrant), seed };
 }
 
-/** Other Kubernetes clusters, and Nestor 0.3 without brokers, respond with 404. Its other 403s have the same reason, so only the text tells. */
+/** Other Kubernetes clusters, and Nestor 0.3 without brokers, respond with 404. Nestor 0.3 with brokers responds with 403, which only its text distinguishes from a missing role. */
 function isUnknownRoute(error: unknown): boolean {
   return error instanceof ApiError && (error.code === 404 || error.message.includes('is no component of this cluster'));
 }

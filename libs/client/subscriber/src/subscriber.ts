@@ -28,8 +28,8 @@ const explainEveryMs = 10_000;
 const renewalShare = 2 / 3;
 
 /**
- * Keeps a NATS client connected to the public bus. It has no timer, and so needs no `stop`: the client's messages and attempts to connect
- * cause the renewals of its credentials.
+ * Provides the options and credentials with which a NATS client stays connected to the public bus. It checks whether the credentials are due
+ * for renewal when a message arrives or the client reconnects. It therefore has no timer, and needs no `stop`.
  */
 export class Subscriber {
   private renewAt = 0;
@@ -94,7 +94,7 @@ export class Subscriber {
     this.renewIfDue();
   }
 
-  /** The delay grows with the outage instead of the attempts, because the client also asks while it waits. */
+  /** Returns the delay before the next attempt. It grows with the outage's duration, because the NATS client calls this more than once per attempt. */
   private planReconnection(): number {
     const now = this.options.clock.monotonic();
     this.outage ??= { since: now, explainAt: now + explainEveryMs };

@@ -110,7 +110,7 @@ async function reportConnection(connection: NatsConnection, report: (message: st
   }
 }
 
-/** What happens to the cluster happens to all its subjects at once. */
+/** Drops a repeated message for a few seconds. After a restore, for example, each subject reports the same problem. */
 function withoutRepetitions(report: (message: string) => void): (message: string) => void {
   let last = { message: '', at: 0 };
   return (message) => {

@@ -21,7 +21,7 @@ const places: Partial<Record<string, Place>> = {
 const findPlace = ({ name }: Service): Place =>
   places[name] ?? (name.endsWith('-controller') ? 'controllers' : 'addOns');
 
-/** The services as the architecture has them: clients, gateways and store above the bus, and all others below it. */
+/** Draws the control plane: clients, gateways and the store above the bus, and nodes, controllers and other services below it. */
 export function Diagram({ plane }: { plane: ControlPlane }) {
   const t = useMessages(messages);
   const { otherNodes, writes } = plane;

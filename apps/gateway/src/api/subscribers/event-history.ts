@@ -24,7 +24,7 @@ import { guard } from '../../storage/object-storage';
 import { Freshness } from '../../storage/registry/freshness';
 import { Reader } from '../../storage/registry/reader';
 
-/** A message ends with the revision at which its objects reach this size. */
+/** The size of objects after which a message is cut. The events of one revision stay together. */
 const messageBytes = 512 << 10;
 /** The same for responses over HTTP, each of which costs a round trip. */
 const responseBytes = 4 << 20;
@@ -58,7 +58,7 @@ export class EventHistory {
 
   /**
    * The next message after a revision that the watch cache has reached. Undefined if the cache no longer has these events.
-   * Rejects if a conversion webhook fails.
+   * Rejects if the CRD's conversion webhook cannot convert an object to the served version.
    */
   readCached(resource: ServedResource, after: number, maximumBytes = messageBytes): Promise<EventMessage> | undefined {
     const events = resource.cache.eventsAfter(after);
@@ -140,7 +140,7 @@ function decodeEvent({ type, kv, prevKv }: StoreEvent): HistoryEvent {
   return { type: 'DELETED', revision, object: decodeValue(prevKv).at(revision) };
 }
 
-/** @param events all events of the resource in `(prev, rev]`. The message has the first of them. */
+/** @param events all events of the resource in `(prev, rev]`. The message has as many as fit into `maximumBytes`. */
 async function toMessage(
   resource: ServedResource,
   prev: number,

@@ -20,7 +20,7 @@ export class SubscriberApi {
     return this.loading;
   }
 
-  /** A node needs credentials for a broker. From a 404 it learns that the cluster has none. */
+  /** Nodes are not served here. They need credentials for a broker, and the resulting 404 tells them that the cluster has no brokers. */
   readonly route: PathRoute = async (request) => {
     if (!paths.includes(request.path) || isNode(request.user)) return undefined;
     const [module, { SubscriberRoutes }] = await Promise.all([this.load(), import('./subscriber-routes.js')]);

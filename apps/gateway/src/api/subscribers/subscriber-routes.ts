@@ -35,7 +35,7 @@ export class SubscriberRoutes {
 
   async handle(request: ApiRequest): Promise<ApiResult> {
     const { path, method, query, user } = request;
-    // The errors below would tell anybody which resources exist.
+    // Refuse anonymous users first, because the errors about unknown subjects reveal which CRDs exist.
     if (user.name === anonymous.name) throw forbiddenBy(attributesOf(user, infoOf(request), query), '');
     if (method !== (path === busCredentialsPath ? 'POST' : 'GET')) throw genericServerResponse(405);
     if (path === busCredentialsPath) return jsonResult(201, await this.grant(request));
@@ -57,7 +57,7 @@ export class SubscriberRoutes {
     const { user } = request;
     const { publicKey, subjects, expirationSeconds } = validate(await readCredentialsRequest(request));
     const allowed = (subjects ?? [allSubjects]).flatMap((pattern) => this.subjects.requireAllowed(user, pattern));
-    // Real time, as for the connections: a test that moves the cluster's clock must not disconnect its subscribers.
+    // Uses the system clock instead of the injected one. The test kit advances that one by hours, which would expire the token.
     const expiresAt = (Math.ceil(systemClock.now() / 1000) + (expirationSeconds ?? defaultExpirationSeconds)) * 1000;
     const token = await this.tokens.issue({ user: user.name, groups: user.groups, publicKey, subjects, expiresAt });
     return { token, expiresAt, subjects: [...new Set(allowed)].sort() };

@@ -32,12 +32,12 @@ export class MessageSource {
     return this.feed.revision;
   }
 
-  /** An empty interval, which says that changes are sent from this revision on. A subscriber that has less sees a gap. */
+  /** A message without events, which announces that changes are sent from this revision on. A subscriber at an older revision must replay. */
   beginAt(revision: number): EncodedMessage {
     return encode({ prev: revision, rev: revision, events: [], more: this.revision > revision });
   }
 
-  /** The message that follows the revision `after`. If that cannot be read, the subscription begins anew. Never rejects. */
+  /** The message that follows the revision `after`. If those events cannot be read, it skips to the cache's current revision. Never rejects. */
   next(resource: ServedResource, after: number): Promise<EncodedMessage> {
     const { revision } = this;
     const shared = this.latest.get(resource);
@@ -52,7 +52,7 @@ export class MessageSource {
       const message = await this.history.readCached(resource, after);
       return message === undefined ? this.beginAt(this.revision) : encode(message);
     } catch (error) {
-      // The subscriber sees a gap, and gets this error when it requests the replay.
+      // Skip these events. The subscriber notices the gap in the revisions, and its replay request over HTTP then fails with the same error.
       this.logger.warn({ err: error, resource: resource.definition.plural }, 'cannot send events to a subscriber');
       return this.beginAt(this.revision);
     }

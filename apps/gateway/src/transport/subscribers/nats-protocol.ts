@@ -90,7 +90,7 @@ export function formatInfo(nonce: string, isWebSocket: boolean): string {
     proto: 1,
     max_payload: maximumPayload,
     auth_required: true,
-    // Clients would try to begin TLS within the WebSocket.
+    // A WebSocket has TLS already. With this flag its client would start a second handshake inside it.
     tls_required: !isWebSocket,
     nonce,
   };

@@ -64,7 +64,7 @@ export class SubscriberConnection {
 
   /** Serves the client until the connection ends. Never rejects. */
   async serve(isWebSocket: boolean): Promise<void> {
-    // After an error, reading fails too.
+    // The read loop below gets the same error, and closes the connection.
     this.stream.on('error', () => this.stream.destroy());
     this.scheduleCheck();
     try {
@@ -132,7 +132,7 @@ export class SubscriberConnection {
     const refusal = `Permissions Violation for Subscription to "${pattern}"`;
     // The members of a queue group could be connected to different gateways, which do not know of each other's subscribers.
     if (queue !== undefined) return formatError(`${refusal} using queue "${queue}": the bus has no queue groups`);
-    // A subject that the token names may lack its CRD for the moment.
+    // Accept a subject that the token names even while its CRD is not installed.
     const isNamed = this.claims?.subjects?.includes(pattern) === true;
     const { length } = this.listAllowed(pattern);
     if (!isNamed && length === 0) return formatError(refusal);

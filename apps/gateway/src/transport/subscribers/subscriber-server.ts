@@ -16,7 +16,7 @@ import { SubscriberConnection, type SubscriberConnectionOptions } from './subscr
 
 const maximumConnections = 512;
 const maximumConnectionsOfUser = 32;
-/** A subscriber sends only commands. */
+/** Small, because subscribers send protocol commands and no payloads. */
 const maximumWebSocketMessage = 256 << 10;
 
 /** Serves the events of the bus to NATS clients (docs/internals/adr/0069-public-bus.md). */

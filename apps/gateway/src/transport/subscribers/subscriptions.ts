@@ -16,7 +16,7 @@ interface Subscription {
   sent: number;
   /** The subscription ends with this message. */
   lastMessage: number;
-  /** The revision at which its subjects were last looked up. A subject that is new since then begins here, so that its first changes are sent. */
+  /** The store revision at which the pattern was last expanded. The subject of a later CRD starts at this revision, so its first events are sent. */
   updatedAt: number;
 }
 
@@ -91,7 +91,7 @@ export class Subscriptions {
     for (const subscription of this.byId.values()) this.updateStreams(subscription);
   }
 
-  /** Sends a message on each subject, with which the subscriber's revision stays ahead of the store's compaction. */
+  /** Sends the current revision on each subject, like a watch bookmark, so that the subscriber can still resume after a compaction. */
   sendHeartbeats(): void {
     for (const stream of this.streams) this.markDue(stream);
   }
