@@ -76,8 +76,8 @@ const patches = [
     find: 'new Intl.DateTimeFormat(',
     replacement: '((...args) => ({ format: (time) => new Intl.DateTimeFormat(...args).format(time) }))(',
   },
-  // That logger also names the global class Headers, which would load Node's fetch.
-  { files: /\/@nestjs\/common\/index\.js$/, find: /(?<=ENTRY_LIST_TYPES = \[)\s*Headers,/g, replacement: '' },
+  // That logger also lists the global classes Headers and FormData. Each would load Node's fetch, which takes 30 ms.
+  { files: /\/@nestjs\/common\/index\.js$/, find: /(?<=ENTRY_LIST_TYPES = \[)[^\]]+/g, replacement: '' },
   // Nest uses a few of rxjs's 200 modules. Each export is a getter already, which now loads its module.
   {
     files: /\/rxjs\/dist\/cjs\/(operators\/)?index\.js$/,
