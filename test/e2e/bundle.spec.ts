@@ -46,6 +46,16 @@ describe('dist/bundle', () => {
     expect(Number(evaluate(code))).toBeLessThan(0.1);
   });
 
+  it("starts a cluster without loading Node's fetch or an ASN.1 library", () => {
+    const code = `
+      const parts = [];
+      new Bundle(({ name }) => parts.push(name)).loadEntry(host).startHost({ nodes: 1 }).then(async (cluster) => {
+        console.log(JSON.stringify([...parts, ...process.moduleLoadList].filter((name) => /undici|asn1|[/]pki[/]/.test(name))));
+        await cluster.stop();
+      });`;
+    expect(JSON.parse(evaluate(code))).toEqual(['dist/libs/pki/src']);
+  });
+
   it('names sources in stack traces with --enable-source-maps', () => {
     const code = `
       require('./dist/' + host).startHost({ get timeoutMs() { throw new Error('marker'); } }).catch(({ stack }) => {

@@ -40,7 +40,7 @@ export async function beginRotation(
   const successions = Object.entries(current).map(async ([name, old]) => {
     // With the old name, the cross-signed certificate would look self-signed.
     const next = await createCa(`${name === 'ca' ? 'kubernetes' : name}-${generation + 1}`, now);
-    return [name, { oldPem: old.certificatePem, next, crossPem: await crossSign(old, next, now) }] as const;
+    return [name, { oldPem: old.certificatePem, next, crossPem: crossSign(old, next, now) }] as const;
   });
   return { generation, phase: 'trust', cas: Object.fromEntries(await Promise.all(successions)) };
 }

@@ -2,9 +2,8 @@ import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 import * as fc from 'fast-check';
 import { createPrivateKey, generateKeyPairSync, KeyObject, webcrypto, X509Certificate } from 'node:crypto';
-import { createCa, issueCertificate } from './certificates';
+import { createCa, exportKey, issueCertificate } from './certificates';
 import { identityOf } from './client-identity';
-import { exportKey } from './x509';
 
 const now = Date.UTC(2030, 0, 1, 0, 5, 0, 123);
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };

@@ -1,7 +1,5 @@
 // `@peculiar/x509` resolves its dependencies through decorators' metadata.
 import 'reflect-metadata';
-import { AsnConvert } from '@peculiar/asn1-schema';
-import { Name, SubjectPublicKeyInfo } from '@peculiar/asn1-x509';
 import {
   cryptoProvider,
   Pkcs10CertificateRequest,
@@ -16,8 +14,9 @@ import {
   type RequestedSubject,
   type SigningOptions,
 } from './certificate-types';
+import { alternativeNamesOf, exportKey, issuerOf } from './certificates';
+import { readHeader } from './der';
 import { type AlternativeName, encodeCertificate } from './encode-certificate';
-import { alternativeNamesOf, exportKey, issuerOf } from './x509';
 
 cryptoProvider.set(crypto.webcrypto);
 
@@ -64,8 +63,8 @@ export function signRequest(ca: KeyPair, der: Buffer, options: SigningOptions): 
   verifySignature(request, der);
   const certified = {
     // Not as JSON: the library would read quotes and backslashes in it as syntax, and certify another name than was approved.
-    subject: AsnConvert.parse(request.subjectName.toArrayBuffer(), Name),
-    publicKey: AsnConvert.parse(request.publicKey.rawData, SubjectPublicKeyInfo),
+    subject: Buffer.from(request.subjectName.toArrayBuffer()),
+    publicKey: Buffer.from(request.publicKey.rawData),
     names: alternativeNames(request),
     usages: options.usages,
     notBefore: options.notBefore,
@@ -117,13 +116,4 @@ function signedPart(der: Buffer): Buffer {
   const { contents } = readHeader(der, 0);
   const { end } = readHeader(der, contents);
   return der.subarray(contents, end);
-}
-
-/** Tag and length (X.690, 8.1) at an offset: where the contents begin and end. */
-function readHeader(der: Buffer, offset: number): { contents: number; end: number } {
-  const first = der.readUInt8(offset + 1);
-  if (first < 0x80) return { contents: offset + 2, end: offset + 2 + first };
-  const bytes = first & 0x7f;
-  const contents = offset + 2 + bytes;
-  return { contents, end: contents + der.readUIntBE(offset + 2, bytes) };
 }
