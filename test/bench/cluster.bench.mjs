@@ -42,7 +42,8 @@ async function startAndRest() {
     await cluster.until(() => cluster.call('GET', '/api/v1/namespaces/default/serviceaccounts/default'));
     report('start to the default service account', (performance.now() - cluster.startedAt) / 1000, 1.5, 's');
     reportCpu(cluster.cpuSeconds());
-    await sleep(10_000);
+    // V8 keeps the pages that it has freed for up to about 20 s.
+    await sleep(30_000);
     report('resident memory when idle', cluster.residentMegabytes(), 150, 'MB');
   } finally {
     await cluster.purge();

@@ -59,10 +59,22 @@ export function linkSchemas(): ReadonlyMap<string, StructSchema> {
   return structs;
 }
 
+const unsetKeys = {
+  type: undefined,
+  format: undefined,
+  name: undefined,
+  description: undefined,
+  fields: undefined,
+  atomic: undefined,
+  values: undefined,
+  items: undefined,
+  listType: undefined,
+  mapKeys: undefined,
+};
+
 /** Gives schemas of all types one hidden class, so that the code that walks an object along its schema reads them without lookups. */
 function uniform<const T extends Schema>(schema: T): T {
-  const keys = ['type', 'format', 'name', 'description', 'fields', 'atomic', 'values', 'items', 'listType', 'mapKeys'];
-  return Object.assign(Object.fromEntries(keys.map((key) => [key, undefined])), schema);
+  return { ...unsetKeys, ...schema };
 }
 
 function factsOf(definition: string): Readonly<Record<string, string>> {

@@ -59,6 +59,8 @@ export class Bundle {
   private readonly source = openSync(this.file, 'r');
   private readonly code = openCache(this.contents);
   private readonly requireExternal = createRequire(this.file);
+  /** The part of each module, by the module's number. */
+  private readonly partOfModule = this.contents.parts.flatMap((part) => new Array<Part>(part.count).fill(part));
   private readonly definitions = new Map<Part, readonly Definition[]>();
   private readonly modules = new Map<number, Module>();
 
@@ -106,7 +108,7 @@ export class Bundle {
   }
 
   private definitionOf(number: number): Definition {
-    const part = this.contents.parts.findLast(({ first }) => first <= number)!;
+    const part = this.partOfModule[number]!;
     let definitions = this.definitions.get(part);
     if (definitions === undefined) {
       const script = this.compile(part);

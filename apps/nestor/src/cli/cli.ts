@@ -30,16 +30,25 @@ import { groupCommands } from './help-groups';
 import { selectCluster } from './select-cluster';
 import { addSshOptions, divertToSsh } from './ssh-options';
 
+/**
+ * For these commands, only their own group is declared. Declaring all commands takes 15 ms, which is a tenth of `compose ps`, and memory
+ * that a running cluster would keep. None of them takes `--ssh`.
+ */
+const ownGroups = new Map([
+  ['compose', addComposeCommands],
+  ['up', addClusterCommands],
+  ['run', addClusterCommands],
+]);
+
 /** Parses the command line and runs the command. Resolves with the exit code. Prints a `UserError` without a stack trace. */
 export async function runCli(argv: readonly string[]): Promise<number> {
   const { PATH } = process.env;
   if (PATH !== undefined) process.env['PATH'] = repairSearchPath(PATH);
   try {
-    const isCompose = argv[2] === 'compose';
-    // Declaring the other commands would take a tenth of the time of `compose ps`.
-    await program(isCompose ? addComposeCommands : addAllCommands)
+    const [, , name = ''] = argv;
+    await program(ownGroups.get(name))
       // So that `compose exec web node --version` is not Nestor's flag.
-      .enablePositionalOptions(isCompose)
+      .enablePositionalOptions(name === 'compose')
       .parseAsync([...argv]);
     return 0;
   } catch (error) {
