@@ -168,10 +168,8 @@ export async function startWorkload(objects: ProjectObjects, workload: LiveWorkl
   if (workload.kind === 'Job') {
     const isFinished = ['Complete', 'Failed'].some((type) => isConditionTrue((workload as Job).status, type));
     const hasEnded = isStopped(workload) || isFinished || (pods.length > 0 && pods.every(hasExited));
-    const running = pods.filter((pod) => !hasExited(pod));
     if (hasEnded) await repeatJob(objects, workload);
-    else if (running.length < Math.min(pods.length, (workload as Job).spec?.completions ?? 1))
-      await replaceJobKeepingPods(objects, workload);
+    else if (hasExitedReplica(workload, pods)) await replaceJobKeepingPods(objects, workload);
     else {
       if (isWithdrawn(workload)) await objects.patch(workload, { metadata: { annotations: { [withdrawnKey]: null } } });
       return false;
@@ -192,6 +190,12 @@ export async function startWorkload(objects: ProjectObjects, workload: LiveWorkl
       : markDaemonSet(workload, null);
   await objects.patch(workload, { metadata: { annotations: { [stoppedKey]: null } }, spec });
   return true;
+}
+
+/** Whether one of the Job's pods has exited, and no other pod has taken its place. */
+export function hasExitedReplica(job: LiveWorkload, pods: readonly LivePod[]): boolean {
+  const running = pods.filter((pod) => !hasExited(pod));
+  return running.length < Math.min(pods.length, (job as Job).spec?.completions ?? 1);
 }
 
 /** A Job runs only once, so a copy replaces it. */

@@ -273,14 +273,18 @@ function reportUnchanged({ reporter }: Session, { content }: PreparedUp): Releas
   return { phase: 'Unchanged' };
 }
 
-function describeUp({ objects }: Session, { content, convergence, existing, pods }: PreparedUp): ReleasePlan {
+function describeUp({ objects }: Session, prepared: PreparedUp): ReleasePlan {
+  const { content, convergence, existing, pods, releases = [] } = prepared;
   const gone = findGone(objects, content, existing);
   const changed = content.services.filter((one) => convergence.replaces(one)).map(({ workload }) => workload);
   const removedFirst = (content.removesFirst ? gone.filter(isWorkload) : selectBlocking(gone, changed)).map(serviceOf);
   const interruptedHosts = hostsOf(existing.filter((one) => removedFirst.includes(serviceOf(one))));
   const portChanges = findPortChanges(content.objects, existing, pods);
+  // A Job that runs now has probably ended when a queued release has its turn, and then does run again.
+  const startsAtOnce = releases.every(isFinished);
   const services = content.services.map((service) => {
-    const action = convergence.chooseAction(service);
+    const isKept = startsAtOnce && convergence.keepsRunningJob(service, pods);
+    const action = isKept ? 'keep' : convergence.chooseAction(service);
     const label = serviceOf(service.workload) ?? '';
     const hosts = hostsOf(content.objects.filter((one) => serviceOf(one) === label));
     const isUnavailable =

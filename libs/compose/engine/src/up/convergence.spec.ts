@@ -43,3 +43,23 @@ it.each([
   await shop.up(project(changed), flags);
   expect(jobVersions()).toEqual(versions);
 });
+
+describe('the plan for a Job', () => {
+  function markAsRunning(): void {
+    shop.api.edit(resources.jobs, 'shop/migrate', (one) => Object.assign(one, { status: { active: 1 } }));
+    const status = { phase: 'Running', containerStatuses: [{ restartCount: 0, state: { running: {} } }] };
+    shop.api.edit(resources.pods, 'shop/migrate-0', (pod) => Object.assign(pod, { status }));
+  }
+
+  it.each([
+    ['does not say that it runs again if it still runs', true, '', false],
+    ['says that it runs again if it still runs with other settings', true, 'migrate', true],
+    ['says that it runs again if it has completed', false, '', true],
+  ])('%s', async (_, isRunning, changed, runsAgain) => {
+    if (isRunning) markAsRunning();
+    const uid = job().metadata!.uid;
+    await shop.up(project(changed));
+    expect(job().metadata!.uid !== uid).toBe(runsAgain);
+    expect(shop.lines.join('\n').includes('migrate runs again')).toBe(runsAgain);
+  });
+});

@@ -15,6 +15,7 @@ import { addressKeyAnnotation, restartAnnotation, runOnceAnnotation } from '#pod
 import { nameDomainPort } from '../control/handover';
 import {
   hasExited,
+  hasExitedReplica,
   isRunningJob,
   isStopped,
   keepOldestPods,
@@ -24,6 +25,7 @@ import {
   startWorkload,
 } from '../control/workload-control';
 import { addDigests, containersOf, imageFactsAnnotation, readImageFacts } from '../state/image-facts';
+import { type LivePod } from '../state/pod-state';
 import { type Change, isCurrent, type LiveObject, type ProjectObjects } from '../state/project-objects';
 import {
   contradictsPins,
@@ -36,7 +38,7 @@ import {
   withPinAnnotation,
   withStamp,
 } from '../state/revisions';
-import { type LiveWorkload } from '../state/service-state';
+import { type LiveWorkload, selectPods } from '../state/service-state';
 import { type ServiceChange } from './describe-changes';
 import { type PlannedService } from './files-content';
 import { isRecreated, keepsDeployedImages, memberNames, type UpRequest } from './up-flags';
@@ -115,6 +117,17 @@ export class Convergence {
   hasEndedJob(service: PlannedService): boolean {
     const live = this.findLive(service);
     return live?.kind === 'Job' && (isStopped(live) || !isRunningJob(live));
+  }
+
+  /** Whether the service is a Job that still runs, and that `apply` would now neither replace nor start again. */
+  keepsRunningJob(service: PlannedService, allPods: readonly LivePod[]): boolean {
+    const live = this.findLive(service);
+    if (live?.kind !== 'Job' || this.hasEndedJob(service) || this.replaces(service)) return false;
+    const pods = selectPods(live, allPods);
+    const pins = this.pinsOf(service);
+    const runsChosenVersions =
+      hasPins(live.spec?.template, pins) || pods.every((pod) => hasExited(pod) || hasPins(pod, pins));
+    return runsChosenVersions && !hasExitedReplica(live, pods);
   }
 
   /** The services that an older version has started, so that their next pods cannot inherit their addresses. */
