@@ -63,10 +63,13 @@ export class ReleaseFailure extends UserError {
 
 /** Resolves when the release has succeeded. Rejects with `ReleaseFailure` if it has ended otherwise. */
 export async function submitRelease(session: Session, submission: Submission): Promise<ReleaseOutcome> {
-  const { onRelease, reporter } = session;
+  const { objects, onRelease, reporter } = session;
   onRelease?.(submission.releases === undefined ? afterInterruption.command : afterInterruption.controller());
-  for (const line of submission.plan ?? []) reporter.say(reporter.escape(line));
-  const release = submission.releases && (await findOrCreate(session, submission, submission.releases));
+  const unfinished = submission.releases?.filter((one) => !isFinished(one));
+  const repeated = unfinished && (await findRepeated(objects, submission, unfinished));
+  // The plan is for a new release. A command that only follows one starts nothing again.
+  if (repeated === undefined) for (const line of submission.plan ?? []) reporter.say(reporter.escape(line));
+  const release = unfinished && (await findOrCreate(session, submission, unfinished, repeated));
   onRelease?.(release === undefined ? afterInterruption.command : afterInterruption.controller(release.metadata?.name));
   const status = await (release === undefined ? carryOutHere(session, submission) : followRelease(session, release));
   onRelease?.(undefined);
@@ -80,12 +83,11 @@ export async function submitRelease(session: Session, submission: Submission): P
 async function findOrCreate(
   { objects, reporter }: Session,
   submission: Submission,
-  earlier: readonly LiveRelease[],
+  unfinished: readonly LiveRelease[],
+  repeated: LiveRelease | undefined,
 ): Promise<LiveRelease | undefined> {
   const { content } = submission;
-  const unfinished = earlier.filter((one) => !isFinished(one));
   const last = unfinished.at(-1);
-  const repeated = await findRepeated(objects, submission, unfinished);
   if (repeated !== undefined) {
     reporter.say(`Following ${reporter.escape(describeRelease(repeated))}, which deploys the same`);
     for (const later of unfinished.slice(unfinished.indexOf(repeated) + 1))
