@@ -10,7 +10,7 @@ export async function startLocalDashboard(directory: DataDirectory): Promise<str
   if (report === undefined) {
     await checkNotStopped(directory);
     throw new UserError(
-      `no cluster is running on ${directory.root}: start one with ${commandFor(directory, 'up')}, or name a --server`,
+      `no cluster is running on ${directory.root}: start one with ${commandFor(directory, 'up --detach')}, or name a --server`,
     );
   }
   const started = await pollUntil(systemClock, { timeoutMs: START_MS, intervalMs: 50 }, async () => {

@@ -135,7 +135,7 @@ export class ClusterRun {
     const log = join(namespaceOf(this.directory), 'log');
     const problem = `the process that connects the cluster to this machine's network has ended; its log is ${log}`;
     this.logger.error(problem);
-    throw new UserError(`${problem}. Start the cluster again with: ${commandFor(this.directory, 'up')}`);
+    throw new UserError(`${problem}. Start the cluster again with: ${commandFor(this.directory, 'up --detach')}`);
   }
 
   async stop(): Promise<void> {

@@ -41,7 +41,9 @@ export async function status(options: OutputOptions & AdministratorOptions): Pro
   await checkNotStopped(directory);
   const holder = await holderOf(directory);
   if (holder !== undefined) throw new UserError(`process ${holder.pid} holds ${directory.root} but does not respond`);
-  throw new UserError(`no cluster is running on ${directory.root}; start it with: ${commandFor(directory, 'up')}`);
+  throw new UserError(
+    `no cluster is running on ${directory.root}; start it with: ${commandFor(directory, 'up --detach')}`,
+  );
 }
 
 async function printReport(directory: DataDirectory, report: ClusterReport, isJson: boolean): Promise<void> {

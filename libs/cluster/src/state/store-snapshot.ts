@@ -15,7 +15,7 @@ export async function snapshotOfCluster(dataDir: string): Promise<AsyncIterable<
   if (report === undefined) {
     await checkNotStopped(directory);
     throw new UserError(
-      `no cluster is running on ${root}: start it with ${commandFor(directory, 'up')}, or name store members with --endpoints`,
+      `no cluster is running on ${root}: start it with ${commandFor(directory, 'up --detach')}, or name store members with --endpoints`,
     );
   }
   if (report.phase !== 'ready')
