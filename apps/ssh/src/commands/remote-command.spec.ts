@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { terminalDialog } from '#terminal';
+import { type AgentClient, type OutputWriter } from '../connection/agent-client';
 import { type Flag, toArguments } from './command-line';
 import { RemoteCommand } from './remote-command';
 
@@ -72,5 +73,30 @@ describe('the ID of a command', () => {
   it('is new for each run of a command that only reads', async () => {
     expect(await idOf('a', ['--dry-run'])).not.toBe(await idOf('a', ['--dry-run']));
     expect((await prepare('status', [])).id).not.toBe((await prepare('status', [])).id);
+  });
+});
+
+describe('the note on a command that a machine advises', () => {
+  afterEach(() => jest.restoreAllMocks());
+
+  it.each([
+    ['run nestor server leave there', 'machines, add --ssh'],
+    ['run sudo nestor server leave there', 'machines, leave out sudo, and add --ssh'],
+  ])('mentions sudo only if the advice has it: %s', async (advice, note) => {
+    jest.spyOn(process.stderr, 'write').mockImplementation((_data, written: unknown) => {
+      (written as () => void)();
+      return true;
+    });
+    const runJob = async (_job: unknown, write: OutputWriter): Promise<number> => {
+      await write('stderr', Buffer.from(`${advice}\n`));
+      return 0;
+    };
+    const warn = jest.fn();
+    const command = await RemoteCommand.prepare(
+      { ...terminalDialog, warn },
+      { name: 'status', operands: [], flags: [] },
+    );
+    await command.run({ machine: { name: 'root@a' }, runJob } as unknown as AgentClient);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining(note)]]);
   });
 });

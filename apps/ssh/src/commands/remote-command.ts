@@ -78,15 +78,16 @@ export class RemoteCommand {
       isInteractive: this.dialog.isInteractive === true,
     };
     const result: Buffer[] = [];
-    let namesCommand = false;
+    const advice: string[] = [];
     const code = await agent.runJob(job, async (stream, data) => {
       if (stream === 'file') return void result.push(data);
       // The standard output of a command that reads is data.
-      namesCommand ||= (stream === 'stderr' || !this.isTransient) && namesServerCommand(data.toString());
+      if (stream === 'stderr' || !this.isTransient)
+        advice.push(...data.toString().split('\n').filter(namesServerCommand));
       // The process handles errors of its output, such as a closed pipe.
       await new Promise((written) => process[stream].write(replacePaths(data, paths), written));
     });
-    if (namesCommand) this.dialog.warn(adviseOnCommands(machine.name, destinations));
+    if (advice.length > 0) this.dialog.warn(adviseOnCommands(advice, machine.name, destinations));
     if (code !== 0) throw new ChildExit(code);
     if (resultPath !== undefined) await saveResult(resultPath, result);
     // After a failure or a dry run, the next run needs the copy again.
@@ -134,22 +135,22 @@ function randomId(): string {
   return randomBytes(12).toString('hex');
 }
 
-/** Whether a message advises a command that works only on the machine, and does not say how to run it from the laptop. */
-function namesServerCommand(text: string): boolean {
-  return text
-    .split('\n')
-    .some(
-      (line) =>
-        /\bnestor (server|node|upgrade|status) /.test(`${line} `.replace(/[,.;]/g, ' ')) &&
-        !/--(ssh|context)/.test(line),
-    );
+/** Whether a line advises a command that works only on the machine, and does not say how to run it from the laptop. */
+function namesServerCommand(line: string): boolean {
+  return (
+    /\bnestor (server|node|upgrade|status) /.test(`${line} `.replace(/[,.;]/g, ' ')) && !/--(ssh|context)/.test(line)
+  );
 }
 
-/** The message may mean another machine than the one that has printed it, so this names them all. */
-function adviseOnCommands(current: string, destinations: Destinations = {}): string {
+/**
+ * The message may mean another machine than the one that has printed it, so this names them all.
+ * @param advice the lines that name such commands
+ */
+function adviseOnCommands(advice: readonly string[], current: string, destinations: Destinations = {}): string {
   const known = Object.entries(destinations).map(([node, destination]) => `${node} is ${shellWord(destination)}`);
   const machines = known.length > 0 ? known.join(', ') : `this message is from ${shellWord(current)}`;
-  return `Note: to run a nestor command on one of the machines, leave out sudo, and add --ssh with that machine (${machines}).`;
+  const withoutSudo = advice.some((line) => line.includes('sudo nestor ')) ? 'leave out sudo, and ' : '';
+  return `Note: to run a nestor command on one of the machines, ${withoutSudo}add --ssh with that machine (${machines}).`;
 }
 
 function replacePaths(data: Buffer, paths: ReadonlyMap<string, string>): Buffer {
