@@ -13,7 +13,7 @@ import { LaptopContexts } from './laptop-contexts';
 import { collectFacts } from './machine-facts';
 import { type RemoteCommand } from './remote-command';
 import {
-  firewallEffect,
+  describeFirewall,
   type PreparedMachine,
   refuseOccupied,
   setUpMachine,
@@ -41,12 +41,13 @@ export async function initOverSsh(dialog: Dialog, machines: SshMachines, command
   // The machine was reinstalled. Its context is replaced only if the old cluster had no other machine.
   if (facts.role === undefined && known.length > 1) throw contextTaken(context, existing!.file);
   const { runtime, firewall } = config.options;
+  const usesWireGuard = config.environmentOf('node-agent')['OVERLAY'] === 'wireguard';
   const { agent, options }: PreparedMachine = facts.role
     ? { agent: installedAgent(machine), options: {} }
     : await setUpMachine(machine, facts, line, {
         goal: 'the first server of a new cluster',
         uses: listServerUses(config, runtime === 'auto' ? 'native' : runtime),
-        effects: [...(firewall ? [firewallEffect] : []), describeContext(contexts, context)],
+        effects: [...(firewall ? [describeFirewall(usesWireGuard, facts)] : []), describeContext(contexts, context)],
       });
   await command.run(agent, { ...options, context, complete: await completeInit(agent, command) });
   await grantAccess(agent, contexts, context);

@@ -4,8 +4,9 @@ import { type SshMachines } from '../connection/ssh-machine';
 import { type ClusterDescription } from '../protocol';
 import { type Flag } from './command-line';
 import { joinOverSsh } from './join';
+import { type MachineFacts } from './machine-facts';
 import { type RemoteCommand } from './remote-command';
-import { setUpMachine } from './set-up-machine';
+import { describeFirewall, setUpMachine } from './set-up-machine';
 
 jest.mock('./set-up-machine', () => ({ ...jest.requireActual<object>('./set-up-machine'), setUpMachine: jest.fn() }));
 jest.mock('./remote-command', () => ({ readFromCommand: async () => 'nestor node join --token a' }));
@@ -17,11 +18,20 @@ jest.mock('./choose-address', () => ({
 afterEach(() => jest.restoreAllMocks());
 
 /** Joins an empty machine. Resolves with what the plan says, and with the notes after the join. */
-async function join(role: 'server' | 'worker', hasFirewall: boolean, cluster: Flag = ['--via', 'root@first']) {
+async function join(
+  role: 'server' | 'worker',
+  hasFirewall: boolean,
+  cluster: Flag = ['--via', 'root@first'],
+  serverUses: ClusterDescription['serverUses'] = [],
+) {
   const self = { name: 'first', address: '10.0.0.1', isServer: true, version };
-  jest
-    .spyOn(AgentClient.prototype, 'describeCluster')
-    .mockResolvedValue({ self, machines: [self], publicAddresses: [], hasFirewall } as unknown as ClusterDescription);
+  jest.spyOn(AgentClient.prototype, 'describeCluster').mockResolvedValue({
+    self,
+    machines: [self],
+    publicAddresses: [],
+    hasFirewall,
+    serverUses,
+  } as unknown as ClusterDescription);
   let plan = '';
   jest.mocked(setUpMachine).mockImplementation(async (_machine, _facts, _line, { effects }) => {
     plan = effects.join('\n');
@@ -57,4 +67,17 @@ it.each([
 ] as const)('does not warn a %s of a cluster whose setting firewall is %s', async (role, hasFirewall) => {
   const { plan, notes } = await join(role, hasFirewall);
   expect(plan + notes).not.toContain('no firewall');
+});
+
+it.each([
+  ['VXLAN', 'the ingress and those'],
+  ['WireGuard', 'the ingress, WireGuard and those'],
+] as const)('names the ports that the firewall leaves open with the overlay %s', async (overlay, ports) => {
+  const { plan } = await join('server', true, undefined, [overlay]);
+  expect(plan).toContain(ports);
+});
+
+it("says that the firewall keeps the administrator's own tunnels open, if the machine has wg", () => {
+  const facts = { programs: ['wg'] } as unknown as MachineFacts;
+  expect(describeFirewall(false, facts)).toContain('any WireGuard tunnels of your own');
 });

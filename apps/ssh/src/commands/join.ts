@@ -11,9 +11,9 @@ import { type CommandLine, type Flag, flagValue, hasFlag, withDefaults } from '.
 import { loadContext } from './grant-access';
 import { installedAgent } from './installation';
 import { LaptopContexts } from './laptop-contexts';
-import { collectFacts, shareCa } from './machine-facts';
+import { collectFacts, type MachineFacts, shareCa } from './machine-facts';
 import { readFromCommand, type RemoteCommand } from './remote-command';
-import { firewallEffect, type PreparedMachine, refuseOccupied, setUpMachine } from './set-up-machine';
+import { describeFirewall, type PreparedMachine, refuseOccupied, setUpMachine } from './set-up-machine';
 
 type Role = 'server' | 'worker';
 
@@ -49,7 +49,7 @@ export async function joinOverSsh(
   if (inviter !== undefined && facts.role === undefined) checkVersion(inviter);
   const { agent, options }: PreparedMachine = facts.role
     ? { agent: installedAgent(machine), options: {} }
-    : await setUpMachine(machine, facts, line, describeJoin(role, inviter?.cluster, context));
+    : await setUpMachine(machine, facts, line, describeJoin(role, facts, inviter?.cluster, context));
   const defaults: Flag[] = role === 'worker' ? [['--systemd']] : [];
   if (inviter === undefined) {
     await command.run(agent, { ...options, complete: (given) => withDefaults(given, defaults) });
@@ -94,14 +94,22 @@ export async function joinOverSsh(
 }
 
 /** @param cluster undefined if the user has given a token. The check on the machine then finds what else its settings need */
-function describeJoin(role: Role, cluster: ClusterDescription | undefined, context: string | undefined) {
+function describeJoin(
+  role: Role,
+  facts: MachineFacts,
+  cluster: ClusterDescription | undefined,
+  context: string | undefined,
+) {
   const nodeUses = listNodeUses('native', 'none');
   const uses =
     role === 'server'
       ? (cluster?.serverUses ?? (['servers', ...nodeUses] as const))
       : (cluster?.workerUses ?? nodeUses);
+  const usesWireGuard = cluster?.serverUses.includes('WireGuard') === true;
   const ownFirewall =
-    role === 'server' ? firewallEffect : 'loads no firewall on the worker itself, so its ports stay open';
+    role === 'server'
+      ? describeFirewall(usesWireGuard, facts)
+      : 'loads no firewall on the worker itself, so its ports stay open';
   const effects = cluster?.hasFirewall ? ["lets it through the servers' firewalls", ownFirewall] : [];
   return { goal: `a ${role} of the cluster${context === undefined ? '' : ` ${context}`}`, uses, effects };
 }

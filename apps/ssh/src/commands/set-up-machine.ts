@@ -15,8 +15,14 @@ export interface PreparedMachine {
   readonly options: Pick<RunOptions, 'packages' | 'installsPackages'>;
 }
 
-export const firewallEffect =
-  'closes all ports except SSH, the API, the ingress, WireGuard and those that applications publish';
+/** @param usesWireGuard whether WireGuard is the cluster's overlay */
+export function describeFirewall(usesWireGuard: boolean, { programs }: MachineFacts): string {
+  const open = ['SSH', 'the API', 'the ingress'];
+  if (usesWireGuard) open.push('WireGuard');
+  // The firewall asks `wg` for the administrator's own tunnels, because SSH may work only through one of them.
+  else if (programs.includes('wg')) open.push('any WireGuard tunnels of your own');
+  return `closes all ports except ${open.join(', ')} and those that applications publish`;
+}
 
 /** Shows what a command will do to a machine that is in no cluster, has that confirmed, and installs Nestor. */
 export async function setUpMachine(
