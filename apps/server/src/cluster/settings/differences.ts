@@ -1,10 +1,14 @@
-import { clusterRef, createProblem, type Problem } from '#diagnosis';
+import { clusterRef, createProblem, type Problem, quote } from '#diagnosis';
+import { type Setting } from '#process';
 import { type ServerStatus } from '#servers-api/operations';
+import { keys, type Values } from '../../../../composition';
 
 /** The `details` of the section `settings` in a server's status. */
 export interface SettingsDetails {
   /** A digest of each value that is not the default, by key. If the value names a file, the digest is of the file's content. */
   readonly digests: Readonly<Record<string, string>>;
+  /** The values that cannot be secrets, by key. Version 0.3.0 omits them. */
+  readonly publicValues?: Readonly<Record<string, string>>;
   /** Whether `nestor server config` has made a change here that it has neither committed nor undone. */
   readonly isChanging: boolean;
 }
@@ -21,7 +25,26 @@ export const fixedKeys: readonly (readonly [RegExp, string])[] = [
 const freeKeys =
   /^((backup(Location|Schedule)|replicatedVolumes)$|components\.(logs|dashboard|node-agent)\.(?!OVERLAY$))/;
 
-/** Compares the `cluster.yaml` of the servers that report it. Values are not shown, because they may be secrets. */
+/** Text, URLs and files may contain credentials, so their kinds must stay out of this list. */
+const publicKinds: readonly Setting['kind'][] = [
+  'bool',
+  'choice',
+  'count',
+  'duration',
+  'integer',
+  'range',
+  'ip',
+  'cidr',
+  'cidrs',
+  'networks',
+];
+
+export function selectPublicValues(values: Values): Record<string, string> {
+  const selected = [...values].filter(([, { key }]) => publicKinds.includes(key.setting.kind));
+  return Object.fromEntries(selected.map(([path, { text }]) => [path, text]));
+}
+
+/** Compares the `cluster.yaml` of the servers that report it. Values that may be secrets are not shown. */
 export function findDifferences(servers: readonly ServerStatus[]): { problems: Problem[]; notes: string[] } {
   const reports = servers.flatMap(({ name, sections }) => {
     const details = sections['settings']?.details as SettingsDetails | undefined;
@@ -43,8 +66,18 @@ export function findDifferences(servers: readonly ServerStatus[]): { problems: P
       notes.push(`${key} in cluster.yaml differs between ${lists.join(' and ')}`);
     else {
       const params = { key, changeableKey, groups: lists.join(', ') };
-      problems.push(createProblem('settings-differ', subject, params, { severity: 'warning' }));
+      const values = groups.map((group) => `${names(group)}: ${describeValue(key, group)}`);
+      const evidence = quote('status', ...values);
+      problems.push(createProblem('settings-differ', subject, params, { severity: 'warning', evidence }));
     }
   }
   return { problems, notes };
+}
+
+/** @param group the reports of servers that have the same value */
+function describeValue(key: string, group: readonly SettingsDetails[]): string {
+  if (group.some(({ digests }) => digests[key] !== undefined))
+    return group.flatMap(({ publicValues }) => publicValues?.[key] ?? [])[0] ?? 'a value that is not shown';
+  const fallback = keys.get(key)?.setting.default;
+  return fallback ? `${fallback} (the default)` : 'not set';
 }

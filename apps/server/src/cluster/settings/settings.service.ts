@@ -31,7 +31,7 @@ import { hasExternalDatabase } from '../../machine/processes/optional-services';
 import { checkVirtualAddress } from '../../machine/virtual-address/address-checks';
 import { checkPool, hasPool, removePool } from '../../volumes/pool/pool-files';
 import { checkBackupFormat, checkServerSettings } from './check-settings';
-import { type SettingsDetails } from './differences';
+import { selectPublicValues, type SettingsDetails } from './differences';
 import { pickRetentions, retentions } from './retentions';
 
 const digest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 12);
@@ -54,7 +54,11 @@ export class SettingsService {
       const digests = [...values]
         .filter(([, { key, text }]) => text !== key.setting.default)
         .map(([path, { text }]) => [path, digest(files[path] ?? text)] as const);
-      const details: SettingsDetails = { digests: Object.fromEntries(digests), isChanging: this.isChanging() };
+      const details: SettingsDetails = {
+        digests: Object.fromEntries(digests),
+        publicValues: selectPublicValues(values),
+        isChanging: this.isChanging(),
+      };
       const pending = details.isChanging ? '' : this.pendingKeys().join(', ');
       const problems = pending
         ? [
