@@ -49,6 +49,18 @@ it.each([
   );
 });
 
+it.each([
+  ['an interruption after a recent backup', true, last, 17, 'warning'],
+  ['an interruption after a backup that is a day old', true, last, 34, 'critical'],
+  ['an interruption after an incomplete backup', true, { ...last, problems: ['c is down'] }, 17, 'critical'],
+  ['an interruption of the first backup', true, undefined, 17, 'critical'],
+  ['a failure after a recent backup', false, last, 17, 'critical'],
+])('chooses the severity of %s', (_, isInterrupted, before, now, severity) => {
+  const state = { last: before, attempt: { ...attempt, error: 'stopped', isInterrupted } };
+  const { problems } = describeState(state, undefined, false, now * hour);
+  expect(problems.find(({ id }) => id === 'backup-failed')?.severity).toBe(severity);
+});
+
 it('names the volumes of workers and of servers that are down', () => {
   const volumes = ['a', 'b', 'w'].map((node) => ({ name: `pvc-${node}`, node, claim: `shop/${node}` }));
   const reports = new Map([

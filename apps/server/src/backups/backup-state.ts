@@ -32,6 +32,8 @@ export interface BackupState {
     readonly startedAt: number;
     readonly error?: string;
     /** The error is that the restic repository is locked. */ readonly isLocked?: boolean;
+    /** The backup was told to stop, for example with Ctrl-C. */
+    readonly isInterrupted?: boolean;
   };
   /** The names of failed and killed backups, whose files may exist. The next complete backup deletes them. */
   readonly unverified?: readonly string[];
@@ -217,10 +219,15 @@ export function describeState(
   if (attempt !== undefined) {
     const params = { time: formatTime(attempt.startedAt), machine: attempt.server };
     const evidence = quote('error', attempt.error ?? 'it was interrupted');
+    // An interruption does not mean that backups are broken.
+    const severity = attempt.isInterrupted && isRecentAndComplete(last, now) ? 'warning' : 'critical';
     if (isRunning) lines.push(`the backup of ${params.time} on ${params.machine} is running`);
     else
       problems.push(
-        createProblem(attempt.isLocked ? 'backup-repository-locked' : 'backup-failed', subject, params, { evidence }),
+        createProblem(attempt.isLocked ? 'backup-repository-locked' : 'backup-failed', subject, params, {
+          severity,
+          evidence,
+        }),
       );
   }
   if (schedule === undefined) {
@@ -236,6 +243,10 @@ export function describeState(
     lines.push(`next backup: ${next > now ? formatTime(next) : 'due now'}`);
   }
   return { lines, problems, details: { ...state, nextAt: formatTime(next) } satisfies BackupDetails };
+}
+
+function isRecentAndComplete(last: BackupSummary | undefined, now: number): boolean {
+  return last !== undefined && backupState(last) === 'verified' && now - Date.parse(last.createdAt) < DAY_MS;
 }
 
 function describeLastBackup(last: BackupSummary): string[] {

@@ -50,7 +50,12 @@ export function takeBackup(server: LocalServer, request: BackupRequest): Promise
         await backUpToRepository(server, store, job, progress, { unlock: request.unlock, followsFailure });
       } else await backUpToArchive(server, job, progress);
     } catch (error) {
-      const failure = { ...attempt, error: errorMessage(error), isLocked: isRestic && (await isLockError(error)) };
+      const failure = {
+        ...attempt,
+        error: errorMessage(error),
+        isLocked: isRestic && (await isLockError(error)),
+        isInterrupted: request.signal.aborted,
+      };
       // Without this record, the status reports the backup as interrupted.
       await writeState(store, server, { ...progress, attempt: failure }).catch(() => undefined);
       throw error;
