@@ -2,6 +2,7 @@ import { version } from '#cluster';
 import { formatBytes, UserError } from '#machinery';
 import { makeServerArchive, type ServerArchitecture } from '#server-archive';
 import { AgentClient } from '../connection/agent-client';
+import { explainInterruption } from '../connection/explain-interruption';
 import { type SshMachine } from '../connection/ssh-machine';
 import { removeUpload, uploadFile } from '../connection/upload';
 import {
@@ -53,11 +54,16 @@ export class Installation {
       await installNodeLibrary(machine, facts);
       const path = await uploadFile(machine, archive, 'nestor.tar.gz', `Nestor ${version}`);
       // The digest is written last, so a folder that has it is complete, also after a power cut.
-      await machine.run(`${LOCK}; rm -rf ${stagedFolder}; mkdir -p ${stagedFolder}
+      const unpack = `${LOCK}; rm -rf ${stagedFolder}; mkdir -p ${stagedFolder}
         trap '[ $? = 0 ] || rm -rf ${stagedFolder}' EXIT
         tar -xzf ${path} -C ${stagedFolder} --strip-components=1
         ${stagedFolder}/nestor compile; sync -f ${stagedFolder}
-        echo ${sha256} >${stagedFolder}/${digestFile}`);
+        echo ${sha256} >${stagedFolder}/${digestFile}`;
+      const interruption = `Interrupted while unpacking Nestor ${version} on ${machine.name}. It is not installed yet, and nothing was started or stopped there.\nTo continue, run the same command again.`;
+      await explainInterruption(
+        () => machine.dialog.warn(interruption),
+        () => machine.run(unpack),
+      );
       await removeUpload(machine, archive);
     }
     return new Installation(machine, sha256, facts.installedDigest === sha256);

@@ -1,6 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { formatBytes, systemClock, UserError } from '#machinery';
 import { ProgressLine } from '#terminal';
+import { explainInterruption } from './explain-interruption';
 import { type RootShell } from './root-shell';
 import { type SshMachine } from './ssh-machine';
 
@@ -25,8 +26,24 @@ export function uploadPath({ sha256 }: LocalFile, name: string): string {
  * Copies a file to `uploadPath`, and checks its digest there. It continues what an earlier connection or command has sent.
  * @param title says in the progress line what is copied
  */
-export async function uploadFile(machine: SshMachine, file: LocalFile, name: string, title: string): Promise<string> {
-  const path = uploadPath(file, name);
+export function uploadFile(machine: SshMachine, file: LocalFile, name: string, title: string): Promise<string> {
+  const progress = new ProgressLine(systemClock, process.stderr);
+  const explain = (): void => {
+    progress.end();
+    machine.dialog.warn(
+      `Interrupted while copying ${title} to ${machine.name}. Nothing was started or stopped there, and the copied part stays in ${uploadsRoot}.\nTo continue, run the same command again.`,
+    );
+  };
+  return explainInterruption(explain, () => copyAndVerify(machine, file, uploadPath(file, name), title, progress));
+}
+
+async function copyAndVerify(
+  machine: SshMachine,
+  file: LocalFile,
+  path: string,
+  title: string,
+  progress: ProgressLine,
+): Promise<string> {
   // What an earlier upload has left may be damaged, for example by a power cut.
   for (let attempt = 1; attempt <= 2; attempt++) {
     let reached = 0;
@@ -38,7 +55,7 @@ export async function uploadFile(machine: SshMachine, file: LocalFile, name: str
       const size = formatBytes(file.bytes);
       const rest = offset === 0 ? size : `continuing at ${formatBytes(offset)} of ${size}`;
       machine.dialog.warn(`Copying ${title} to ${machine.name} (${rest})`);
-      await sendRest(shell, file, path, offset);
+      await sendRest(shell, file, path, offset, progress);
     });
     if ((await machine.run(`sha256sum ${path}`)).startsWith(file.sha256)) return path;
     await removeUpload(machine, file);
@@ -68,12 +85,17 @@ async function prepareUpload(shell: RootShell, machine: string, file: LocalFile,
   return offset;
 }
 
-async function sendRest(shell: RootShell, file: LocalFile, path: string, offset: number): Promise<void> {
+async function sendRest(
+  shell: RootShell,
+  file: LocalFile,
+  path: string,
+  offset: number,
+  progress: ProgressLine,
+): Promise<void> {
   // If `head` fails, the shell must end: it would read the rest of the file as commands.
   shell.start(`echo ready; head -c ${file.bytes - offset} >>${path} || exit`);
   const output = shell.output();
   await output.next();
-  const progress = new ProgressLine(systemClock, process.stderr);
   let sent = offset;
   try {
     for await (const chunk of createReadStream(file.path, {
