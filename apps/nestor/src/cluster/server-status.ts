@@ -1,9 +1,9 @@
 import { withQuery } from '#client';
 import { type AdministratorOptions, asAdministrator, readCredentials, serverDirectory } from '#cluster';
 import { type ClusterProblems, formatProblemLine, formatProblems, problemsPath } from '#diagnosis';
-import { countOf, hasReason, terminalText, UserError } from '#machinery';
+import { countOf, hasReason, scaleTimeout, systemClock, terminalText, UserError } from '#machinery';
 import { type ServersClient, ServersRefusalError } from '#servers-api/client';
-import { type OutputOptions, printJson } from '#terminal';
+import { type OutputOptions, printJson, ProgressLine } from '#terminal';
 import { clusterStatus, type ClusterStatus } from '../../../server';
 import { findReader } from '../options/reader';
 import { findRemoteServers } from '../options/remote-servers';
@@ -11,11 +11,15 @@ import { describeCluster } from './cluster-status';
 
 const partialNote =
   'Your role sees only outages, and the problems of your own volumes. For your workloads, run nestor why.';
+/** A healthy cluster responds sooner, so that scripts get no additional line. */
+const QUIET_MS = scaleTimeout(5_000);
 
 /** `nestor status` for a cluster of servers, and for any cluster in a kubeconfig. Fails if anything in the cluster is wrong. */
 export async function printClusterStatus(options: OutputOptions & AdministratorOptions): Promise<void> {
   const servers = await findRemoteServers(options);
-  const status = servers ? await askCluster(servers, options) : await clusterStatus(serverDirectory(options.dataDir));
+  const status = servers
+    ? await showWaiting(askCluster(servers, options))
+    : await clusterStatus(serverDirectory(options.dataDir));
   const { causes, risks = [], problems } = status;
   const reader = await findReader(options, [...(causes ?? []), ...risks]);
   if (options.output === 'json') printJson(status);
@@ -24,6 +28,25 @@ export async function printClusterStatus(options: OutputOptions & AdministratorO
   // A server of version 0.3.0 sends only lines.
   const list = causes ? `\n${formatProblems(causes, { reader })}` : `  ${problems.map(terminalText).join('\n  ')}`;
   throw new UserError(`the cluster is not healthy: it has ${countOf(problems.length, 'problem')}.\n${list}`);
+}
+
+/** A dead server delays the response until the requests to it have timed out. */
+async function showWaiting(status: Promise<ClusterStatus>): Promise<ClusterStatus> {
+  const progress = new ProgressLine(systemClock, process.stderr);
+  const startedAt = systemClock.monotonic();
+  const timer = setInterval(() => {
+    const waitedMs = systemClock.monotonic() - startedAt;
+    if (waitedMs < QUIET_MS) return;
+    progress.show(
+      () => `Still waiting for the cluster's status (${Math.round(waitedMs / 1000)} s); a server may be down`,
+    );
+  }, 1_000);
+  try {
+    return await status;
+  } finally {
+    clearInterval(timer);
+    progress.end();
+  }
 }
 
 async function askCluster(servers: ServersClient, options: AdministratorOptions): Promise<ClusterStatus> {
