@@ -92,15 +92,18 @@ export class SharedPort {
     return net.createServer({ noDelay: true }, (socket) => {
       const onError = (): void => undefined;
       const onTimeout = (): void => void socket.destroy();
+      let bytes = Buffer.alloc(0);
       const onReadable = (): void => {
         // Without a size, `read` would return only the first buffered chunk.
-        const bytes = socket.read(socket.readableLength) as Buffer | null;
-        if (bytes === null) return;
-        socket.unshift(bytes);
+        const chunk = socket.read(socket.readableLength) as Buffer | null;
+        if (chunk === null) return;
+        bytes = Buffer.concat([bytes, chunk]);
         const known = Math.min(bytes.length, PREFACE.length);
         const mayBeHttp2 = bytes.subarray(0, known).equals(PREFACE.subarray(0, known));
         // The preface may still be incomplete.
         if (mayBeHttp2 && known < PREFACE.length) return;
+        // Not earlier: `unshift` emits `readable` again, so the event loop would never get to the next chunk.
+        socket.unshift(bytes);
         socket.off('readable', onReadable);
         socket.off('timeout', onTimeout);
         socket.setTimeout(0);
