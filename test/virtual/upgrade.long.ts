@@ -2,7 +2,7 @@
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { packageRoot, version } from '#cluster';
+import { version } from '#cluster';
 import { dependencyFiles } from '#cluster/installed';
 import { buildCommit } from '../server/old-installation';
 import { kubectlPath } from '../tools/kubernetes-clients';
@@ -32,9 +32,9 @@ describe('a server and a worker of 0.2.0 under systemd, with needrestart 3.6', (
     await unpackRelease(root, 'x64');
     const script = `cd "$1/opt"; cp -al nestor next; cd nestor; rm -r bin dist package.json node_modules
       cp -a "$2/bin" "$2/dist" "$2/package.json" .`;
-    await shell(script, root, join(directory, 'old'));
-    // The release has only the packages that its own code loads from outside the bundle.
-    for (const { path, source } of dependencyFiles(packageRoot)) cpSync(source, join(root, 'opt/nestor', path));
+    const old = join(directory, 'old');
+    await shell(script, root, old);
+    for (const { path, source } of dependencyFiles(old)) cpSync(source, join(root, 'opt/nestor', path));
   }
 
   beforeAll(async () => {
