@@ -101,7 +101,7 @@ export class Machine<C extends Api> implements Disk {
       structuredClone(this.saved),
       this,
       { now: () => this.world.now() },
-      this.recoveries.at(-1),
+      this.recoveries,
     );
     this.isServerRunning = true;
     this.view = undefined;

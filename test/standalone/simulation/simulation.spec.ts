@@ -97,6 +97,22 @@ it.each([
       { action: 'pause', on: 'primary', choice: 1, seconds: 50 },
     ],
   },
+  {
+    name: 'does not return to a history that an earlier recovery has abandoned',
+    event: 'promotions',
+    seed: 160_813,
+    setup: { servers: 2, workers: 0, storageClass: 'replicated', standbys: 1, hasOtherVolumes: false },
+    steps: [
+      { action: 'damageStore', on: 'primary', choice: 3, seconds: 0 },
+      { action: 'advice', on: 'others', choice: 9, seconds: 15 },
+      { action: 'advice', on: 'all', choice: 3, seconds: 15 },
+      { action: 'killServer', on: 'serving', choice: 0, seconds: 0 },
+      { action: 'advice', on: 'serving', choice: 7, seconds: 0 },
+      { action: 'powerOn', on: 'primary', choice: 6, seconds: 15 },
+      { action: 'join', on: 'primary', choice: 7, seconds: 0 },
+      { action: 'damageStore', on: 'primary', choice: 6, seconds: 0 },
+    ],
+  },
 ] as const)('$name', async ({ event, ...sequence }) => {
   const { failure, counts } = await simulate(sequence);
   expect(failure).toBeUndefined();

@@ -1,4 +1,4 @@
-import { type Generation, type Handover, type Move } from './objects';
+import { type Generation, type Handover, type Move, type VolumeSpec } from './objects';
 import { isLaterSnapshot } from './snapshot-names';
 
 export function isSameGeneration(a: Generation, b: Generation): boolean {
@@ -24,6 +24,11 @@ export function descendsFrom(later: Generation & { handovers?: readonly Handover
   const { generation, handovers = [] } = later;
   const reachesBack = handovers.some((one) => one.generation <= earlier.generation);
   return generation > earlier.generation && (!reachesBack || handoversSince(earlier, handovers).length > 0);
+}
+
+/** The ID of the last recovery after which the spec's history was confirmed. Undefined if there is none. */
+export function lastConfirmedLineage({ lineage, awaitsPrimary, confirmedIn }: VolumeSpec): string | undefined {
+  return awaitsPrimary ? confirmedIn : lineage;
 }
 
 /** What the target of a move reports in `readyFor`. A node of version 0.2.0 knows no rollback, and so never confirms one. */

@@ -112,6 +112,8 @@ export interface VolumeSpec extends Generation {
   readonly lineage?: string;
   /** Since that recovery, the primary has not said whether its disk agrees with this spec, which may be from the past. */
   readonly awaitsPrimary?: boolean;
+  /** The last recovery before `lineage` after which this spec's history was confirmed. */
+  readonly confirmedIn?: string;
   /** Failovers that nobody has confirmed, until a person has dealt with what they lost, or the old primary shows that it was nothing. */
   readonly losses?: readonly Loss[];
   /** No claim is bound to the volume, so commands take its own name. */
@@ -136,6 +138,8 @@ export interface CopyStatus extends Generation {
   readonly wasPrimaryIn?: number;
   /** How the node's generation came about. Present only while that is later than the spec's. */
   readonly handovers?: readonly Handover[];
+  /** The node's generation descends from the spec's, but the cluster has gone on without it after an earlier recovery. */
+  readonly isAbandoned?: boolean;
   readonly isWritable?: boolean;
   /** The size that the node knows, if that is larger than the spec's, because the store has lost an expansion. */
   readonly bytes?: number;

@@ -94,7 +94,7 @@ export class PoolService implements OnApplicationBootstrap {
     const disk = new BtrfsDisk(realpathSync(poolPaths(directory).data));
     return {
       disk,
-      copies: new VolumeCopies(self.name, await readRecords(directory), disk, systemClock, self.recoveries?.at(-1)),
+      copies: new VolumeCopies(self.name, await readRecords(directory), disk, systemClock, self.recoveries),
     };
   }
 }

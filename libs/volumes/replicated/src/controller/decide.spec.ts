@@ -184,6 +184,21 @@ it.each<[string, Case, object]>([
   ],
   ['follows a descendant after a recovery', recovered({ b: later }), { generation: 2, primary: 'b', fenced: ['a'] }],
   [
+    'does not follow a descendant that an earlier recovery has abandoned',
+    recovered({ b: { ...later, isAbandoned: true } }),
+    { generation: 1, primary: 'a', awaitsPrimary: true },
+  ],
+  [
+    'remembers after which recovery the history was confirmed',
+    { lineage: 'r', spec: { lineage: 'q', confirmedIn: 'p' } },
+    { lineage: 'r', confirmedIn: 'q' },
+  ],
+  [
+    'does not count a recovery after which the primary has not confirmed the history',
+    { lineage: 'r', spec: { lineage: 'q', awaitsPrimary: true, confirmedIn: 'p' } },
+    { lineage: 'r', confirmedIn: 'p' },
+  ],
+  [
     'ignores what a dropped server had reported',
     recovered({ b: { ...later, lineage: undefined } }),
     { generation: 1, awaitsPrimary: true },

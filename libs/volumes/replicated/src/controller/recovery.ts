@@ -1,9 +1,10 @@
-import { descendsFrom, handoversSince, isSameGeneration } from '../generations';
+import { descendsFrom, handoversSince, isSameGeneration, lastConfirmedLineage } from '../generations';
 import { type Generation, type ReplicatedVolume, type UnknownCopy, type VolumeSpec } from '../objects';
 import { compareSnapshots, NO_SNAPSHOT, parseSnapshot } from '../snapshot-names';
 
 // After a recovery the store may be older than the disks. A spec then awaits its primary, and meanwhile follows any disk that continues its
 // history. Once the primary confirms it, or a person promotes a copy, that history is in use: every other one is kept aside.
+// That choice outlasts further recoveries, through `confirmedIn`.
 
 /** The volume without the entries of nodes that have not reported since the recovery. */
 export function withoutStaleCopies(volume: ReplicatedVolume, lineage: string | undefined): ReplicatedVolume {
@@ -31,13 +32,16 @@ export function reconcileWithDisks(
   isContested: boolean,
 ): VolumeSpec | undefined {
   // Requests from before the recovery may have been called off since.
-  if (spec.lineage !== lineage)
-    return { ...spec, lineage, awaitsPrimary: true, move: undefined, retired: [], deletedAt: undefined };
+  if (spec.lineage !== lineage) {
+    const calledOff = { move: undefined, retired: [], deletedAt: undefined };
+    return { ...spec, ...calledOff, lineage, awaitsPrimary: true, confirmedIn: lastConfirmedLineage(spec) };
+  }
   const own = copies[spec.primary];
   const confirmed = isContested ? undefined : { ...spec, awaitsPrimary: undefined };
   if (own?.isWritable && isSameGeneration(own, spec)) return spec.awaitsPrimary ? confirmed : undefined;
+  const candidates = Object.values(copies).filter(({ isAbandoned }) => !isAbandoned);
   // The primary's own disk is followed at any time, since nobody can have written to the spec's generation after it has left that.
-  const [latest] = (spec.awaitsPrimary ? Object.values(copies) : [own ?? []].flat())
+  const [latest] = (spec.awaitsPrimary ? candidates : [own ?? []].flat())
     .filter((copy) => descendsFrom(copy, spec))
     .sort((a, b) => b.generation - a.generation);
   if (latest !== undefined) {

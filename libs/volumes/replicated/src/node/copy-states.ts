@@ -1,4 +1,4 @@
-import { handoversSince, hasDiverged } from '../generations';
+import { descendsFrom, handoversSince, hasDiverged, lastConfirmedLineage } from '../generations';
 import { type VolumeSpec } from '../objects';
 import { compareSnapshots, parseSnapshot } from '../snapshot-names';
 import { type CopyRecord, RECENT_SNAPSHOTS } from './records';
@@ -21,6 +21,20 @@ export function copyState({ hasLive, current, isDamaged }: CopyRecord): CopyStat
   if (hasLive) return 'Writable';
   if (current === undefined) return 'Empty';
   return isDamaged ? 'Damaged' : 'Standby';
+}
+
+/**
+ * Whether the copy looks like a continuation of the spec's history, but has had no part in it since that history was last confirmed.
+ * @param recoveries of the cluster, the oldest first
+ */
+export function isAbandoned(
+  record: CopyRecord,
+  spec: VolumeSpec,
+  recoveries: readonly { readonly id: string }[],
+): boolean {
+  const confirmed = recoveries.findIndex(({ id }) => id === lastConfirmedLineage(spec));
+  if (confirmed < 0 || !descendsFrom(record, spec)) return false;
+  return !recoveries.slice(confirmed).some(({ id }) => id === record.recovery);
 }
 
 export interface OfferedVolume {

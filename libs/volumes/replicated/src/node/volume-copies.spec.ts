@@ -17,8 +17,9 @@ class Pool implements Disk {
     this.start();
   }
 
-  start() {
-    this.copies = new VolumeCopies(this.node, structuredClone(this.saved), this, { now: () => ++time });
+  start(recoveryIds: readonly string[] = []) {
+    const recoveries = recoveryIds.map((id) => ({ id, version: '0.4.0' }));
+    this.copies = new VolumeCopies(this.node, structuredClone(this.saved), this, { now: () => ++time }, recoveries);
   }
 
   put(path: string, text: string) {
@@ -213,4 +214,52 @@ it('reports the size of a volume whose expansion the store has lost', async () =
   change('data', { bytes });
   await a.pass();
   expect(a.copies.statusOf('data')!.bytes).toBe(2 * bytes);
+});
+
+describe('a promoted standby that rejoins a store which does not know the promotion', () => {
+  /** The store has confirmed the primary `a` after the recovery r2, and awaits it again since r4. */
+  async function rejoin(promotedAfter: string | undefined, fields: Partial<VolumeSpec> = {}): Promise<void> {
+    await replicate('shared');
+    const before = specs.get('data')!;
+    const handovers = [{ generation: 1, from: 'a', snapshot: b.saved['data']!.current! }];
+    change('data', { generation: 2, primary: 'b', handovers, lineage: promotedAfter });
+    b.start(promotedAfter === undefined ? [] : [promotedAfter]);
+    await b.pass();
+    b.put(`data/${LIVE}`, 'promoted');
+    specs.set('data', { ...before, lineage: 'r4', awaitsPrimary: true, confirmedIn: 'r2', ...fields });
+    b.start(['r1', 'r2', 'r3', 'r4']);
+  }
+
+  it.each([
+    ['before any recovery', undefined],
+    ['after an earlier recovery', 'r1'],
+    ['after a separate recovery', 'other'],
+  ])('keeps its writes aside if it was promoted %s, and the primary was confirmed later', async (_, promotedAfter) => {
+    await rejoin(promotedAfter);
+    await b.pass();
+    const { generation, kept } = b.copies.statusOf('data')!;
+    expect(generation).toBe(1);
+    expect(kept!.map((snapshot) => b.read(snapshot))).toEqual(['promoted']);
+  });
+
+  it.each([
+    ['has seen', {}],
+    ['has not seen', { lineage: 'r2', awaitsPrimary: undefined, confirmedIn: undefined }],
+  ])('reports a mounted copy as abandoned if the controller %s the last recovery', async (_, fields) => {
+    await rejoin('r1', fields);
+    b.mounted = async () => new Set(['data']);
+    await b.pass();
+    expect(b.copies.statusOf('data')).toMatchObject({ generation: 2, isAbandoned: true });
+  });
+
+  it.each([
+    ['it was promoted after the confirmation', 'r2', {}],
+    ['it was promoted after a later recovery', 'r3', {}],
+    ['the primary was not confirmed after any recovery', undefined, { confirmedIn: undefined }],
+  ])('offers its generation to the controller if %s', async (_, promotedAfter, fields) => {
+    await rejoin(promotedAfter, fields);
+    await b.pass();
+    const { generation, isAbandoned, kept } = b.copies.statusOf('data')!;
+    expect({ generation, isAbandoned, kept }).toEqual({ generation: 2, isAbandoned: undefined, kept: [] });
+  });
 });

@@ -10,6 +10,7 @@ import {
   dropMissing,
   enterGeneration,
   hasOwnSnapshot,
+  isAbandoned,
   isUnknownToPrimary,
   nameSnapshot,
   type OfferedVolume,
@@ -60,14 +61,14 @@ export class VolumeCopies {
     public records: PoolRecords,
     private readonly disk: Disk,
     private readonly clock: Pick<Clock, 'now'>,
-    /** The last recovery of the cluster. */
-    private readonly recovery?: Parameters<typeof lineageOf>[0],
+    /** The recoveries of the cluster, the oldest first. */
+    private readonly recoveries: readonly NonNullable<Parameters<typeof lineageOf>[0]>[] = [],
   ) {
     this.recordsAtStart = records;
   }
 
   get lineage(): string | undefined {
-    return lineageOf(this.recovery);
+    return lineageOf(this.recoveries.at(-1));
   }
 
   /**
@@ -315,6 +316,7 @@ export class VolumeCopies {
       generationId,
       primary,
       handovers: generation > spec.generation ? record.handovers : undefined,
+      isAbandoned: this.hasAbandonedCopy(record, spec) || undefined,
       bytes: (record.owner?.bytes ?? 0) > spec.bytes ? record.owner!.bytes : undefined,
       wasPrimaryIn,
       kept,
@@ -360,7 +362,7 @@ export class VolumeCopies {
     if (!isSameGeneration(record, spec)) return;
     record.generationId ??= generationId;
     if (handovers.length > 0) record.handovers = handovers;
-    if (this.isConfirmed(spec)) record.recovery = this.recovery?.id;
+    if (this.isConfirmed(spec)) record.recovery = this.recoveries.at(-1)?.id;
   }
 
   private async save(records: PoolRecords): Promise<void> {
@@ -400,9 +402,16 @@ export class VolumeCopies {
 
   /** A copy from another branch of the history waits until the controller has chosen the branch, since it may choose this one. */
   private mayEnterGeneration(record: CopyRecord, spec: VolumeSpec): boolean {
-    if (handoversSince(record, spec.handovers).length > 0) return true;
+    if (handoversSince(record, spec.handovers).length > 0 || this.hasAbandonedCopy(record, spec)) return true;
     // Without a recovery in between, a spec that is older than the record is only late.
-    return !spec.awaitsPrimary && (record.generation <= spec.generation || record.recovery !== this.recovery?.id);
+    return (
+      !spec.awaitsPrimary && (record.generation <= spec.generation || record.recovery !== this.recoveries.at(-1)?.id)
+    );
+  }
+
+  /** The controller always follows the primary's own disk. */
+  private hasAbandonedCopy(record: CopyRecord, spec: VolumeSpec): boolean {
+    return spec.primary !== this.node && isAbandoned(record, spec, this.recoveries);
   }
 
   /** While a group switches, a standby must not get a later state of only some of its volumes. */
