@@ -113,10 +113,24 @@ it.each([
       { action: 'damageStore', on: 'primary', choice: 6, seconds: 0 },
     ],
   },
-] as const)('$name', async ({ event, ...sequence }) => {
+  {
+    name: 'is green after two rollbacks to lost writes, between which no pod has run',
+    event: 'rollbacks',
+    times: 2,
+    seed: 2_075_588_274,
+    setup: { servers: 3, workers: 0, storageClass: 'replicated-failover', standbys: 1, hasOtherVolumes: false },
+    steps: [
+      { action: 'drain', on: 'serving', choice: 11, seconds: 0 },
+      { action: 'cut', on: 'primary', choice: 3, seconds: 50 },
+      { action: 'advice', on: 'primary', choice: 1, seconds: 0 },
+      { action: 'cut', on: 'primary', choice: 2, seconds: 50 },
+      { action: 'rollback', on: 'others', choice: 8, seconds: 0 },
+    ],
+  },
+] as const)('$name', async ({ event, times = 1, ...sequence }) => {
   const { failure, counts } = await simulate(sequence);
   expect(failure).toBeUndefined();
-  expect(counts.get(event)).toBe(1);
+  expect(counts.get(event)).toBe(times);
 });
 
 describe('the advice about volumes', () => {

@@ -25,6 +25,11 @@ export class VisibleWrites {
     this.isAccepted = true;
   }
 
+  /** A person has returned the volume to this data. They know of its writes, even if they leave it again before a pod has started. */
+  noteRollback(data: Write): void {
+    this.unnoticed = this.unnoticed.filter((write) => !contains(data, write));
+  }
+
   /** For the cluster that a recovery founds. */
   copy(): VisibleWrites {
     const copy = new VisibleWrites();

@@ -170,6 +170,9 @@ export class World {
     if (snapshots) this.count('rollbacks');
     else if (isForced) this.count(confirmedAfter === undefined ? 'failovers' : 'promotions');
     else this.count('moves');
+    const { name } = volume!.metadata;
+    const returnsTo = snapshots && this.host(to).subvolumes.get(name)?.get(snapshots[name]!);
+    if (returnsTo) visible.noteRollback(returnsTo.data);
     const isOutOfService = state.nodes.get(primary)?.isOutOfService;
     // A documented limit: a failover undoes a rollback that its target has not received, however old the rollback's data is.
     const hasGeneration = volume!.status.copies[to]?.snapshot?.startsWith(`g${generation}-`);
