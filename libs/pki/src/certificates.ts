@@ -51,7 +51,7 @@ export function crossSign(signer: KeyPair, ca: KeyPair, now: number): string {
   return encodeCertificate(certifiedCa(issuerOf(ca), now), issuerOf(signer));
 }
 
-/** The subject of a CA only has a common name. */
+/** Rebuilds the CA's subject from its common name, because Nestor's CAs have no other attribute in their subject. */
 export function issuerOf({ certificatePem, keyPem }: KeyPair): Issuer {
   const { commonName } = identityOf(certificatePem);
   if (commonName === '') throw new Error(`the CA has no common name: ${new X509Certificate(certificatePem).subject}`);

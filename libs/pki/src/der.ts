@@ -14,12 +14,12 @@ export const Tag = {
   Set: 0x31,
 } as const;
 
-/** The tag `[number]` in place of a primitive value's own tag. */
+/** The tag byte for ASN.1's `[number] IMPLICIT`, which replaces the tag of a primitive value. */
 export function implicitTag(number: number): number {
   return 0x80 | number;
 }
 
-/** The tag `[number]` around a whole element. */
+/** The tag byte for ASN.1's `[number] EXPLICIT`, which wraps a complete element. */
 export function explicitTag(number: number): number {
   return 0xa0 | number;
 }
@@ -76,7 +76,7 @@ export function readHeader(der: Buffer, offset: number): { contents: number; end
   return { contents, end: contents + der.readUIntBE(offset + 2, bytes) };
 }
 
-/** The most significant digit comes first. */
+/** The digits of a number in this base, with the most significant one first. */
 function digitsOf(number: number, base: number): number[] {
   return number < base ? [number] : [...digitsOf(Math.floor(number / base), base), number % base];
 }

@@ -59,7 +59,7 @@ export class Bundle {
   private readonly source = openSync(this.file, 'r');
   private readonly code = openCache(this.contents);
   private readonly requireExternal = createRequire(this.file);
-  /** The part of each module, by the module's number. */
+  /** Maps a module's number to the part of the bundle that contains the module. */
   private readonly partOfModule = this.contents.parts.flatMap((part) => new Array<Part>(part.count).fill(part));
   private readonly definitions = new Map<Part, readonly Definition[]>();
   private readonly modules = new Map<number, Module>();

@@ -11,7 +11,7 @@ import { describeCluster } from './cluster-status';
 
 const partialNote =
   'Your role sees only outages, and the problems of your own volumes. For your workloads, run nestor why.';
-/** A healthy cluster responds sooner, so that scripts get no additional line. */
+/** The delay before the progress line appears. A healthy cluster responds within this time, so its output has no such line. */
 const QUIET_MS = scaleTimeout(5_000);
 
 /** `nestor status` for a cluster of servers, and for any cluster in a kubeconfig. Fails if anything in the cluster is wrong. */
@@ -30,7 +30,7 @@ export async function printClusterStatus(options: OutputOptions & AdministratorO
   throw new UserError(`the cluster is not healthy: it has ${countOf(problems.length, 'problem')}.\n${list}`);
 }
 
-/** A dead server delays the response until the requests to it have timed out. */
+/** Prints a progress line while the status is late. If a server is down, the cluster responds only after its requests to that server have timed out. */
 async function showWaiting(status: Promise<ClusterStatus>): Promise<ClusterStatus> {
   const progress = new ProgressLine(systemClock, process.stderr);
   const startedAt = systemClock.monotonic();

@@ -25,7 +25,7 @@ export const fixedKeys: readonly (readonly [RegExp, string])[] = [
 const freeKeys =
   /^((backup(Location|Schedule)|replicatedVolumes)$|components\.(logs|dashboard|node-agent)\.(?!OVERLAY$))/;
 
-/** Text, URLs and files may contain credentials, so their kinds must stay out of this list. */
+/** The kinds of settings whose values the status may show. Settings with text, URLs or files may contain credentials, so they are not listed. */
 const publicKinds: readonly Setting['kind'][] = [
   'bool',
   'choice',

@@ -280,7 +280,7 @@ function describeUp({ objects }: Session, prepared: PreparedUp): ReleasePlan {
   const removedFirst = (content.removesFirst ? gone.filter(isWorkload) : selectBlocking(gone, changed)).map(serviceOf);
   const interruptedHosts = hostsOf(existing.filter((one) => removedFirst.includes(serviceOf(one))));
   const portChanges = findPortChanges(content.objects, existing, pods);
-  // A Job that runs now has probably ended when a queued release has its turn, and then does run again.
+  // If this release has to wait for others, a running Job will probably have ended by then. The release would then run it again.
   const startsAtOnce = releases.every(isFinished);
   const services = content.services.map((service) => {
     const isKept = startsAtOnce && convergence.keepsRunningJob(service, pods);

@@ -1,3 +1,4 @@
+// This file is long because its passes, snapshots and transfers all change the same records under one lock.
 import { type Clock, errorMessage, Semaphore, UserError } from '#machinery';
 import { confirmationOf, handoversSince, isSameGeneration, lineageOf } from '../generations';
 import { type CopyStatus, pendingSwitch, replicated, type UnknownCopy, type VolumeSpec } from '../objects';
