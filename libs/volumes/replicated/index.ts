@@ -1,5 +1,5 @@
 /** The objects of replicated volumes, and what they say. docs/internals/adr/0054-replicated-volumes.md explains the protocol. */
-export { descendsFrom, hasDiverged, isSameGeneration, lineageOf } from './src/generations';
+export { descendsFrom, hasDiverged, isSameGeneration, lineageOf, supersedes } from './src/generations';
 export {
   copyAgeMs,
   describeAge,

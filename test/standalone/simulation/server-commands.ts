@@ -25,6 +25,7 @@ import { BrokenPromise, contains, type Write } from './writes';
 export interface Backup {
   readonly state: State;
   readonly data: Write;
+  readonly time: string;
 }
 
 const noObjects = {
@@ -49,7 +50,8 @@ export class ServerCommands {
     const { claim, migration } = state;
     const host = claim && this.world.host(volume?.spec.primary ?? claim.node ?? 'host1');
     const data = host?.isWorking ? host.files(claim!.volume)?.data : undefined;
-    if (data !== undefined && migration === undefined) this.backup = { state: copyState(state), data };
+    if (data !== undefined && migration === undefined)
+      this.backup = { state: copyState(state), data, time: formatTime(this.world.now()) };
   }
 
   *recover(host: Host, isFromBackup: boolean): Generator<void> {
@@ -67,6 +69,7 @@ export class ServerCommands {
         return planRecover({
           self: this.identify(host),
           isFromBackup,
+          savedAt: isFromBackup ? this.backup?.time : undefined,
           store: this.readStore(host),
           peers,
           records: host.saved,
@@ -99,8 +102,10 @@ export class ServerCommands {
     // A rollback can bring back writes of early generations.
     const { generation: latest = 0, lastSwitch } = old.volume?.spec ?? {};
     const hasMissedRollback = latest > knownGeneration && lastSwitch?.snapshots !== undefined;
+    // The plan warns that the backup does not know which history an earlier recovery has chosen.
+    const hasMissedChoice = old.volume !== undefined && plan.unknown.some((doubt) => doubt.includes('backup is older'));
     const isKnown = ({ volume, generation }: Write): boolean =>
-      volume === state.claim?.volume && generation <= knownGeneration && !hasMissedRollback;
+      volume === state.claim?.volume && generation <= knownGeneration && !hasMissedRollback && !hasMissedChoice;
     cluster.visible = old.visible.copy();
     cluster.visible.excuse((write) => !isKnown(write) && !own.some((data) => contains(data, write)));
     // A documented limit: if the backup predates the restore of a local-path claim, the pod returns to the claim's old volume.

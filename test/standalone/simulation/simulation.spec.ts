@@ -2,7 +2,7 @@ import { expectAdviceWorks } from '../../tools/advice';
 import { isLong, lengthFactor, seed } from '../../tools/run-settings';
 import { afterEvents } from './advice';
 import { explain, simulate } from './simulate';
-import { drawSequence } from './steps';
+import { drawSequence, type Step } from './steps';
 
 const SEQUENCES = isLong ? 8_000 * lengthFactor : 1_000;
 /**
@@ -26,6 +26,18 @@ const EVENTS = [
   'restores',
   'rollbacks',
   'take-overs',
+];
+
+/** Promotes a standby, recovers the cluster on the former primary, and damages that server's store again. */
+const abandonHistory: Step[] = [
+  { action: 'damageStore', on: 'primary', choice: 3, seconds: 0 },
+  { action: 'advice', on: 'others', choice: 9, seconds: 15 },
+  { action: 'advice', on: 'all', choice: 3, seconds: 15 },
+  { action: 'killServer', on: 'serving', choice: 0, seconds: 0 },
+  { action: 'advice', on: 'serving', choice: 7, seconds: 0 },
+  { action: 'powerOn', on: 'primary', choice: 6, seconds: 15 },
+  { action: 'join', on: 'primary', choice: 7, seconds: 0 },
+  { action: 'damageStore', on: 'primary', choice: 6, seconds: 0 },
 ];
 
 it.each([
@@ -102,15 +114,18 @@ it.each([
     event: 'promotions',
     seed: 160_813,
     setup: { servers: 2, workers: 0, storageClass: 'replicated', standbys: 1, hasOtherVolumes: false },
+    steps: abandonHistory,
+  },
+  {
+    name: 'keeps both histories if a backup is older than the recovery that has chosen one',
+    event: 'recoveries from a backup',
+    times: 2,
+    seed: 161_761,
+    setup: { servers: 2, workers: 0, storageClass: 'replicated', standbys: 1, hasOtherVolumes: false },
     steps: [
-      { action: 'damageStore', on: 'primary', choice: 3, seconds: 0 },
-      { action: 'advice', on: 'others', choice: 9, seconds: 15 },
-      { action: 'advice', on: 'all', choice: 3, seconds: 15 },
-      { action: 'killServer', on: 'serving', choice: 0, seconds: 0 },
-      { action: 'advice', on: 'serving', choice: 7, seconds: 0 },
-      { action: 'powerOn', on: 'primary', choice: 6, seconds: 15 },
-      { action: 'join', on: 'primary', choice: 7, seconds: 0 },
-      { action: 'damageStore', on: 'primary', choice: 6, seconds: 0 },
+      ...abandonHistory,
+      { action: 'damageStore', on: 2, choice: 5, seconds: 0 },
+      { action: 'advice', on: 2, choice: 10, seconds: 0 },
     ],
   },
   {

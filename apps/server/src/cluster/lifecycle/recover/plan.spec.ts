@@ -99,6 +99,35 @@ describe('planRecover', () => {
       const peers = beside({ one: moved('a', 'b'), two: record({ primary: 'b' }) });
       expect(plan({ ...fromBackup, records, peers }).kind).toBe('recover');
     });
+
+    it('says which server to repair first', () => {
+      const peers = [
+        ...beside({ one: moved('c', 'b') }),
+        { ...beside({ one: record({ primary: 'c' }) })[0]!, name: 'c' },
+      ];
+      const { notes } = plan({ ...fromBackup, peers }) as RecoverPlan;
+      expect(notes!.filter((note) => note.includes('repair'))).toEqual([expect.stringContaining('repair b before c')]);
+    });
+
+    it('takes a backup if a recovery has abandoned the history of that server', () => {
+      const records = { one: record({ recovery: 'r' }) };
+      const { loses } = plan({ ...fromBackup, ...change, self: recovered, records }) as RecoverPlan;
+      expect(loses.join()).not.toContain('moved to b');
+    });
+
+    it('refuses a backup on a server whose history a recovery has abandoned, of which only a peer knows', () => {
+      const peers = [peer('b', { ...stoodDown, records: { one: record({ primary: 'b', recovery: 'r' }) } })];
+      const message = expect.stringContaining('run nestor server recover --from-backup on b');
+      expect(plan({ ...fromBackup, records: { one: moved('b', 'a') }, peers })).toMatchObject({ message });
+    });
+  });
+
+  it.each([
+    ['warns of a backup from before', -1000, [expect.stringContaining('because the backup is older')]],
+    ['does not warn of a backup from after', 1000, []],
+  ])('%s the last recovery', (_, offsetMs, unknown) => {
+    const savedAt = new Date(Date.parse(recovery('r').time) + offsetMs).toISOString();
+    expect(plan({ ...fromBackup, self: recovered, savedAt })).toMatchObject({ unknown });
   });
 
   it('says what happens to replicated volumes', () => {

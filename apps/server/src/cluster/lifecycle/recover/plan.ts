@@ -1,26 +1,25 @@
 import { type ServerAddress, type ServerIdentity } from '#cluster';
 import { type Plan, type Refusal } from '#plans';
-import { descendsFrom, type PoolRecords } from '#volumes/replicated';
 import { compareRecoveries } from '../../membership/lineage';
 import { describePeers, type LogPosition, type OwnStore, type Peer, refuseWithPeers } from '../store-facts';
-import { describeUnreadPool, listRoles } from '../volume-facts';
+import {
+  adviseRejoinOrder,
+  describeForgottenChoice,
+  describeVolumes,
+  type DiskFacts,
+  findOutdatedPrimaries,
+} from './volumes';
 
-export interface RecoverFacts {
+export interface RecoverFacts extends DiskFacts {
   readonly self: Pick<ServerIdentity, 'name' | 'address' | 'recoveries' | 'isSuperseded'>;
   /** The address that the server is to have. Default: the present one. */
   readonly address?: string;
   /** The store is to come from a backup. */
   readonly isFromBackup?: boolean;
-  /** When that backup was taken. Absent until it has been read. */
-  readonly savedAt?: string;
   /** Or what is wrong with its files. */
   readonly store: OwnStore | string;
   /** When the store's log was last written. */
   readonly writtenAt?: string;
-  /** All other known servers, also those that do not respond. */
-  readonly peers: readonly Peer[];
-  /** The copies of replicated volumes in this server's pool, or why they cannot be read. */
-  readonly records: Readonly<PoolRecords> | string;
 }
 
 /** Makes this server the only member of a new store. It deletes no data. */
@@ -142,9 +141,11 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
     return refuseWithPeers('newer-elsewhere', message, peers);
   }
   const volumes = describeVolumes(facts);
+  const recovery = describeRecovery(facts);
   return {
-    ...describeRecovery(facts),
+    ...recovery,
     source: 'backup',
+    notes: [...recovery.notes, ...adviseRejoinOrder(facts)],
     keeps: ['the files of all local and replicated volumes, and a copy of the damaged store', ...volumes.keeps],
     loses: [
       'all later changes of objects. Later pods stop, and the data of later claims stays without a claim',
@@ -154,6 +155,7 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
       ...peers.flatMap(({ name, store: log }) =>
         log ? `whether the intact store of ${name} is newer than the backup` : [],
       ),
+      ...describeForgottenChoice(facts),
       ...volumes.unknown,
     ],
   };
@@ -196,48 +198,6 @@ function describeDoubt({ name, lineage, store }: Peer, own: LogPosition): string
     cause = 'its store is from the other side of a recovery';
   if (order === 'ahead') cause = 'its log is newer, but it is no voter';
   return [`whether the survivor ${name} has acknowledged changes that this server lacks: ${cause}`];
-}
-
-/** The volumes for which `server` has missed a failover: its disk says that it is the primary, but `successor` has taken over. */
-function findOutdatedPrimaries(
-  server: string,
-  { self, records, peers }: RecoverFacts,
-): { claim: string; successor: string }[] {
-  const pools = [{ name: self.name, records: typeof records === 'string' ? {} : records }, ...peers];
-  const copies = pools.find(({ name }) => name === server)?.records ?? {};
-  return Object.entries(copies).flatMap(([volume, copy]) => {
-    const later = pools.flatMap((pool) => pool.records?.[volume] ?? []).find((other) => descendsFrom(other, copy));
-    return copy.hasLive && later ? { claim: copy.owner?.claim ?? volume, successor: later.primary } : [];
-  });
-}
-
-function describeVolumes(facts: RecoverFacts): Pick<RecoverPlan, 'keeps' | 'loses' | 'unknown'> {
-  const { self, records, peers } = facts;
-  const { primary, standby } = listRoles(records, self.name);
-  const keeps: string[] = [];
-  const loses = findOutdatedPrimaries(self.name, facts).map(
-    ({ claim, successor }) =>
-      `the writes to ${claim} since it moved to ${successor}. Its pod starts here on the older data; ` +
-      `after ${successor} has rejoined, nestor volume rollback returns to the newer data`,
-  );
-  const unknown = describeUnreadPool(records);
-  for (const peer of peers)
-    if (primary.length > 0 && peer.lineage !== undefined && peer.records === undefined)
-      unknown.push(`whether ${peer.name} has newer data of ${primary.join(', ')}: it does not report its volumes`);
-  if (primary.length > 0)
-    keeps.push(`the replicated volumes ${primary.join(', ')}, of which this server is the primary`);
-  if (standby.length > 0)
-    keeps.push(
-      `the standby copies of ${standby.join(', ')}. Their pods wait until the primary rejoins, or until nestor volume promote`,
-    );
-  if (primary.length + standby.length > 0 && peers.length > 0) {
-    loses.push(
-      'writes to these replicated volumes that only the dropped servers have. If a volume has continued here when they rejoin, ' +
-        'those writes are kept aside in a snapshot',
-    );
-    unknown.push('which replicated volumes only the dropped servers have; nestor volume list shows them afterwards');
-  }
-  return { keeps, loses, unknown };
 }
 
 function addressOf({ name, address }: ServerAddress): ServerAddress {

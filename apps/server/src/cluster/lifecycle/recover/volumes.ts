@@ -1,0 +1,93 @@
+import { type Recovery, type ServerIdentity } from '#cluster';
+import { type PoolRecords, supersedes } from '#volumes/replicated';
+import { type Peer } from '../store-facts';
+import { describeUnreadPool, listRoles } from '../volume-facts';
+
+/** What a recovery knows about replicated volumes. */
+export interface DiskFacts {
+  readonly self: Pick<ServerIdentity, 'name' | 'recoveries'>;
+  /** When the backup was taken. Absent without a backup, and until it has been read. */
+  readonly savedAt?: string;
+  /** All other known servers, also those that do not respond. */
+  readonly peers: readonly Peer[];
+  /** The copies of replicated volumes in this server's pool, or why they cannot be read. */
+  readonly records: Readonly<PoolRecords> | string;
+}
+
+interface OutdatedPrimary {
+  readonly claim: string;
+  readonly successor: string;
+}
+
+/** The volumes of which the disk of `server` says that it is the primary, although they have continued on a successor. */
+export function findOutdatedPrimaries(server: string, facts: DiskFacts): OutdatedPrimary[] {
+  const { self, records, peers } = facts;
+  const recoveries = listKnownRecoveries(facts);
+  const pools = [{ name: self.name, records: typeof records === 'string' ? {} : records }, ...peers];
+  const copies = pools.find(({ name }) => name === server)?.records ?? {};
+  return Object.entries(copies).flatMap(([volume, copy]) => {
+    const later = pools
+      .flatMap((pool) => pool.records?.[volume] ?? [])
+      .find((other) => supersedes(other, copy, recoveries));
+    return copy.hasLive && later ? { claim: copy.owner?.claim ?? volume, successor: later.primary } : [];
+  });
+}
+
+/** A store from a backup may not know where a volume has continued. It then relies on the server that rejoins first. */
+export function adviseRejoinOrder(facts: DiskFacts): string[] {
+  return facts.peers.flatMap(({ name }) =>
+    findOutdatedPrimaries(name, facts)
+      .filter(({ successor }) => successor !== facts.self.name && successor !== name)
+      .map(
+        ({ claim, successor }) =>
+          `Afterwards, repair ${successor} before ${name}. Otherwise the pod of ${claim} may start on the outdated data of ${name}.`,
+      ),
+  );
+}
+
+/** Applies also without peers: servers that an earlier recovery has dropped may still rejoin. */
+export function describeForgottenChoice(facts: DiskFacts): string[] {
+  const { savedAt } = facts;
+  const last = listKnownRecoveries(facts).at(-1);
+  if (savedAt === undefined || last === undefined || Date.parse(savedAt) > Date.parse(last.time)) return [];
+  return [
+    `which copies of replicated volumes were in use after the recovery at ${last.time}, because the backup is older. ` +
+      'A pod may start on a copy that was given up then. When the server with the data in use has rejoined, ' +
+      'nestor status reports that data, and nestor volume rollback returns to it',
+  ];
+}
+
+export function describeVolumes(facts: DiskFacts): Record<'keeps' | 'loses' | 'unknown', string[]> {
+  const { self, records, peers } = facts;
+  const { primary, standby } = listRoles(records, self.name);
+  const keeps: string[] = [];
+  const loses = findOutdatedPrimaries(self.name, facts).map(
+    ({ claim, successor }) =>
+      `the writes to ${claim} since it moved to ${successor}. Its pod starts here on the older data; ` +
+      `after ${successor} has rejoined, nestor volume rollback returns to the newer data`,
+  );
+  const unknown = describeUnreadPool(records);
+  for (const peer of peers)
+    if (primary.length > 0 && peer.lineage !== undefined && peer.records === undefined)
+      unknown.push(`whether ${peer.name} has newer data of ${primary.join(', ')}: it does not report its volumes`);
+  if (primary.length > 0)
+    keeps.push(`the replicated volumes ${primary.join(', ')}, of which this server is the primary`);
+  if (standby.length > 0)
+    keeps.push(
+      `the standby copies of ${standby.join(', ')}. Their pods wait until the primary rejoins, or until nestor volume promote`,
+    );
+  if (primary.length + standby.length > 0 && peers.length > 0) {
+    loses.push(
+      'writes to these replicated volumes that only the dropped servers have. If a volume has continued here when they rejoin, ' +
+        'those writes are kept aside in a snapshot',
+    );
+    unknown.push('which replicated volumes only the dropped servers have; nestor volume list shows them afterwards');
+  }
+  return { keeps, loses, unknown };
+}
+
+/** The longest list, since this server may have been down during the last recovery. The oldest comes first. */
+function listKnownRecoveries({ self, peers }: DiskFacts): readonly Recovery[] {
+  const lists = [self.recoveries ?? [], ...peers.map(({ lineage }) => lineage?.recoveries ?? [])];
+  return lists.reduce((longest, list) => (list.length > longest.length ? list : longest));
+}
