@@ -7,9 +7,10 @@ import { drawSequence, type Step } from './steps';
 const SEQUENCES = isLong ? 8_000 * lengthFactor : 1_000;
 /**
  * The simulation must reach each situation in `EVENTS` at least this often, or it tests too little. The rarest one, a changed plan, occurs
- * in about 5 of 1,000 sequences, and its count varies widely between seeds.
+ * in about 5 of 1,000 sequences, so by chance some runs have none. Such a run goes on, up to `MAX_SEQUENCES`.
  */
 const MIN_EVENTS = isLong ? 16 * lengthFactor : 1;
+const MAX_SEQUENCES = SEQUENCES + 3_000;
 const EVENTS = [
   'adoptions',
   'changed plans',
@@ -242,13 +243,14 @@ it(
   `keeps the four promises in ${SEQUENCES} sequences`,
   async () => {
     const totals = new Map<string, number>();
-    for (let index = 0; index < SEQUENCES; index++) {
+    const tooRare = () => EVENTS.filter((event) => (totals.get(event) ?? 0) < MIN_EVENTS);
+    for (let index = 0; index < SEQUENCES || (index < MAX_SEQUENCES && tooRare().length > 0); index++) {
       const sequence = drawSequence(seed + index);
       const { failure, counts } = await simulate(sequence);
       if (failure !== undefined) throw new Error(await explain(sequence, failure));
       for (const [event, count] of counts) totals.set(event, (totals.get(event) ?? 0) + count);
     }
-    expect(EVENTS.filter((event) => (totals.get(event) ?? 0) < MIN_EVENTS)).toEqual([]);
+    expect(tooRare()).toEqual([]);
   },
   30 * 60_000,
 );
