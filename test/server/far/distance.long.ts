@@ -23,7 +23,7 @@ interface Observed {
   readonly slowestWriteMs: number;
   readonly failedWrites: number;
   readonly oldestCopySeconds: number;
-  /** The IDs of the problems that `nestor status` has reported at any time. */
+  /** The IDs of the problems that `nestor status` has reported at any time, each with the part whose check has failed. */
   readonly problems: readonly string[];
 }
 
@@ -62,7 +62,7 @@ describe('three servers that are far apart', () => {
     for (let round = 0; Date.now() < endsAt; round++) {
       writes.push(...(await Promise.all(lab.hosts.map(timeWrites))).flat());
       const status = await lab.status(lab.hosts[round % lab.hosts.length]!);
-      for (const { id } of status.causes ?? []) problems.add(id);
+      for (const { id, params } of status.causes ?? []) problems.add(params.part ? `${id}: ${params.part}` : id);
       for (const { standbys } of status.replicatedVolumes ?? [])
         ages.push(...standbys.map(({ ageSeconds }) => ageSeconds ?? Infinity));
       await sleep(2000);

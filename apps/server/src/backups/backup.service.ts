@@ -7,6 +7,7 @@ import { createProblem, machineRef, quote } from '#diagnosis';
 import { errorMessage, formatTime, systemClock, UserError, waitAtMost } from '#machinery';
 import { type BackupSummary } from '#servers-api';
 import { type ClusterVolume } from '#servers-api/operations';
+import { type KeyValueStore } from '#store';
 import { type Logger } from '#telemetry';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER, readLocalServer } from '../machine/local-server';
@@ -18,6 +19,7 @@ import { administratorTls, NoResponseError } from '../machine/supervisor-client'
 import { describeGaps } from './backup-catalog';
 import {
   type BackupDetails,
+  type BackupState,
   describeState,
   describeUnsavedVolumes,
   dueAt,
@@ -67,7 +69,7 @@ export class BackupService implements OnApplicationBootstrap {
   private async backUpIfDue(): Promise<void> {
     const schedule = await scheduleOf(await readLocalServer(this.local.directory.root));
     if (schedule === undefined) return;
-    const { state, isRunning } = await this.readStore();
+    const { state, isRunning } = await this.store.use((store) => this.readProgress(store));
     if (isRunning || dueAt(schedule, state) > systemClock.now()) return;
     // A restart would interrupt it.
     if ((await this.store.use((store) => lockHolder(store, this.local, 'upgrade'))) !== undefined) return;
@@ -122,8 +124,10 @@ export class BackupService implements OnApplicationBootstrap {
     const { directory } = this.local;
     const server = await readLocalServer(directory.root);
     const schedule = await scheduleOf(server);
-    const { state, isRunning } = await this.readStore();
-    const origin = await this.store.use((store) => readOrigin(store, this.local));
+    // Between distant servers, each connection and each read in sequence costs up to three round trips of the status's time limit.
+    const [{ state, isRunning }, origin] = await this.store.use((store) =>
+      Promise.all([this.readProgress(store), readOrigin(store, this.local)]),
+    );
     const isOff = server.config.options.backupSchedule === 'off';
     const { lines: ownLines, problems, details } = describeState(state, schedule, isRunning, systemClock.now(), isOff);
     // The restored backup is only shown. The schedule counts from the restore, so that no backup is overdue or starts during it.
@@ -172,13 +176,11 @@ export class BackupService implements OnApplicationBootstrap {
     return this.volumes;
   }
 
-  private readStore() {
-    return this.store.use(async (store) => {
-      // A backup may begin or end between the reads.
-      const wasRunning = (await lockHolder(store, this.local, 'backup')) !== undefined;
-      const state = await readState(store, await readLocalServer(this.local.directory.root));
-      return { state, isRunning: wasRunning || (await lockHolder(store, this.local, 'backup')) !== undefined };
-    });
+  private async readProgress(store: KeyValueStore): Promise<{ state: BackupState; isRunning: boolean }> {
+    // A backup may begin or end between the reads.
+    const wasRunning = (await lockHolder(store, this.local, 'backup')) !== undefined;
+    const state = await readState(store, await readLocalServer(this.local.directory.root));
+    return { state, isRunning: wasRunning || (await lockHolder(store, this.local, 'backup')) !== undefined };
   }
 }
 
