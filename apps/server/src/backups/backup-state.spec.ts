@@ -61,6 +61,11 @@ it.each([
   expect(problems.find(({ id }) => id === 'backup-failed')?.severity).toBe(severity);
 });
 
+it('counts a backup that was killed as interrupted', () => {
+  const { problems } = describeState({ last, attempt: { ...attempt, error: undefined } }, undefined, false, 17 * hour);
+  expect(problems).toMatchObject([{ id: 'backup-failed', severity: 'warning' }]);
+});
+
 it('names the volumes of workers and of servers that are down', () => {
   const volumes = ['a', 'b', 'w'].map((node) => ({ name: `pvc-${node}`, node, claim: `shop/${node}` }));
   const reports = new Map([

@@ -220,7 +220,8 @@ export function describeState(
     const params = { time: formatTime(attempt.startedAt), machine: attempt.server };
     const evidence = quote('error', attempt.error ?? 'it was interrupted');
     // An interruption does not mean that backups are broken.
-    const severity = attempt.isInterrupted && isRecentAndComplete(last, now) ? 'warning' : 'critical';
+    const isInterrupted = attempt.isInterrupted === true || attempt.error === undefined;
+    const severity = isInterrupted && isRecentAndComplete(last, now) ? 'warning' : 'critical';
     if (isRunning) lines.push(`the backup of ${params.time} on ${params.machine} is running`);
     else
       problems.push(
