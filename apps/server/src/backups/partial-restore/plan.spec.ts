@@ -1,4 +1,5 @@
 import { resources } from '#api';
+import { projectLabel } from '#compose';
 import { forbidden, type KubernetesObject } from '#machinery';
 import { teamNames, teamOf } from '#teams';
 import { FakeCluster, pod } from '#testing';
@@ -35,6 +36,16 @@ describe("a team's namespace", () => {
     const cluster = new FakeCluster().add(namespaceOf('blog', 'new', 'blog'));
     const part = { claim, as: { namespace: 'blog', name: 'data' } };
     expect(await plan(cluster, [shop, ...boundPair(claim, 'pv')], part)).toMatchObject([{ action: 'create' }]);
+  });
+
+  it.each([
+    ['under its own name stays in', 'data', { app: 'db', [projectLabel]: 'shop' }],
+    ['under another name leaves', 'copy', { app: 'db' }],
+  ])('a claim that is restored %s its Compose project', async (_, name, labels) => {
+    const ofProject = { app: 'db', [projectLabel]: 'shop' };
+    const saved = boundPair(claim, 'pv').map((one) => ({ ...one, metadata: { ...one.metadata, labels: ofProject } }));
+    const [step] = await plan(new FakeCluster().add(shop), [shop, ...saved], { claim, as: { ...claim, name } });
+    expect(step!.manifest.metadata!.labels).toEqual(labels);
   });
 
   it.each([

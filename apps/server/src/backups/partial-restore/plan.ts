@@ -1,5 +1,6 @@
 import { type Namespace, resources, type RoleBinding } from '#api';
 import { type ObjectClient } from '#client';
+import { projectLabel } from '#compose';
 import { controllerOf, type DeepReadonly, getOrCreate, ignoring, type KubernetesObject, UserError } from '#machinery';
 import { teamOf, userNames } from '#teams';
 import { type BackupContents, findSaved, type SavedObject, savedVolumeOf } from './backup-contents';
@@ -74,7 +75,9 @@ export async function planObjects(
     const [group, plural] = saved.resource.split('/');
     const collection = `/${group === 'core' ? 'api' : 'apis'}/${manifest.apiVersion}${namespace === undefined ? '' : `/namespaces/${namespace}`}/${plural}`;
     const objects = await getOrCreate(lists, collection, () => listByName(client, collection));
-    const step = { saved, manifest, collection, existing: objects?.get(name) };
+    const existing = objects?.get(name);
+    const isCopy = 'claim' in part && name !== part.claim.name && !existing?.metadata?.labels?.[projectLabel];
+    const step = { saved, manifest: isCopy ? outsideProject(manifest) : manifest, collection, existing };
     const note =
       'node' in part && step.existing === undefined
         ? 'it has been deleted since; --claim restores it'
@@ -156,6 +159,17 @@ async function listByName(client: ObjectClient, path: string): Promise<Map<unkno
     | { items: KubernetesObject[] }
     | undefined;
   return list && new Map(list.items.map((item) => [item.metadata?.name, item]));
+}
+
+/** A claim with another name is no volume of the Compose project. Otherwise `compose down --volumes` would delete it. */
+function outsideProject(claim: KubernetesObject): KubernetesObject {
+  const omit = (map: Readonly<Record<string, string>> = {}): Record<string, string> =>
+    Object.fromEntries(Object.entries(map).filter(([key]) => !key.startsWith('compose.nestor.dev/')));
+  const { metadata } = claim;
+  return {
+    ...claim,
+    metadata: { ...metadata, labels: omit(metadata?.labels), annotations: omit(metadata?.annotations) },
+  };
 }
 
 function select(contents: BackupContents, part: Part): Pick<Step, 'saved' | 'manifest'>[] {
