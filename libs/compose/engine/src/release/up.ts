@@ -291,7 +291,8 @@ function describeUp({ objects }: Session, prepared: PreparedUp): ReleasePlan {
       action === 'replace'
         ? !canRoll(service.workload) || portChanges.get(label) === false
         : action === 'create' && hosts.some((host) => interruptedHosts.includes(host));
-    return { workload: convergence.preview(service), action, isUnavailable };
+    const stopsRun = (action === 'run' && convergence.stopsRunningJob(service, pods)) || undefined;
+    return { workload: convergence.preview(service), action, isUnavailable, stopsRun };
   });
   return describeChanges({ services, objects: content.objects, existing, gone });
 }

@@ -130,6 +130,13 @@ export class Convergence {
     return runsChosenVersions && !hasExitedReplica(live, pods);
   }
 
+  /** Whether the service is a Job that still runs, and that `apply` would now stop. */
+  stopsRunningJob(service: PlannedService, allPods: readonly LivePod[]): boolean {
+    const live = this.findLive(service);
+    if (live?.kind !== 'Job' || this.hasEndedJob(service) || this.keepsRunningJob(service, allPods)) return false;
+    return selectPods(live, allPods).some((pod) => !hasExited(pod));
+  }
+
   /** The services that an older version has started, so that their next pods cannot inherit their addresses. */
   withoutStableAddress(): string[] {
     const lacksKey = (service: PlannedService): boolean => {

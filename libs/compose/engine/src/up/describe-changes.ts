@@ -30,6 +30,8 @@ export interface ServiceChange {
   readonly undoes: readonly string[];
   /** Whether requests to it fail for a time. */
   readonly isUnavailable: boolean;
+  /** Whether it is a Job whose present run is stopped. Absent otherwise. */
+  readonly stopsRun?: true;
 }
 
 export interface ReleasePlan {
@@ -37,9 +39,13 @@ export interface ReleasePlan {
   readonly domains: Omit<NameChanges, 'changed'>;
 }
 
+interface ServiceFacts extends Pick<ServiceChange, 'action' | 'isUnavailable' | 'stopsRun'> {
+  readonly workload: LiveWorkload;
+}
+
 export interface ChangeFacts {
   /** The workloads as they will be written, or as they are if they are removed. */
-  readonly services: readonly (Pick<ServiceChange, 'action' | 'isUnavailable'> & { readonly workload: LiveWorkload })[];
+  readonly services: readonly ServiceFacts[];
   /** The manifests other than the services' workloads, such as Services, Secrets and CronJobs. */
   readonly objects: readonly Manifest[];
   readonly existing: readonly LiveObject[];
@@ -57,8 +63,9 @@ export function describeChanges({ services, objects, existing, gone }: ChangeFac
   const ending = new Set([...gone, ...objects].map(objectId));
   const before = hostsOf(existing);
   const after = hostsOf([...existing.filter((one) => !ending.has(objectId(one))), ...objects]);
+  const all: ServiceFacts[] = [...services, ...scheduled, ...removed];
   return {
-    services: [...services, ...scheduled, ...removed].map(({ workload, action, isUnavailable }) => {
+    services: all.map(({ workload, action, isUnavailable, stopsRun }) => {
       const live = existing.find((one) => objectId(one) === objectId(workload));
       const hasNewPods = live !== undefined && ['replace', 'run', 'schedule'].includes(action);
       const variables = hasNewPods
@@ -77,6 +84,7 @@ export function describeChanges({ services, objects, existing, gone }: ChangeFac
           (one) => edited.includes(one) && !stillEdited.includes(one),
         ),
         isUnavailable,
+        stopsRun,
       };
     }),
     domains: {
@@ -91,6 +99,7 @@ export function formatChanges({ services, domains }: ReleasePlan): string[] {
   return [
     ...services.flatMap((change) => [
       `${change.service} ${describeAction(change)}`,
+      ...(change.stopsRun ? ['  it is still running; that run is stopped, and may leave its work half done'] : []),
       ...formatNames('variable', change.variables).map((line) => `  ${line}`),
       ...change.undoes.map((name) => `  this undoes the change of ${name} that was made in the dashboard`),
     ]),
