@@ -38,7 +38,8 @@ async function showWaiting(status: Promise<ClusterStatus>): Promise<ClusterStatu
     const waitedMs = systemClock.monotonic() - startedAt;
     if (waitedMs < QUIET_MS) return;
     progress.show(
-      () => `Still waiting for the cluster's status (${Math.round(waitedMs / 1000)} s); a server may be down`,
+      () =>
+        `Still waiting for the cluster's status (${Math.round(waitedMs / 1000)} s); if a server is down, try --ssh with another one`,
     );
   }, 1_000);
   try {

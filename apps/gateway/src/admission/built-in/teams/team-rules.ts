@@ -43,7 +43,8 @@ export function hostViolations(route: AnyObject, domains: TeamDomains): string[]
         : [];
     const owner = domains.ownerOf(host);
     if (owner === team) return [];
-    if (owner !== undefined) return `the host ${host} belongs to the team ${owner}; choose another host`;
+    if (owner !== undefined)
+      return `the host ${host} belongs to the team ${owner}; choose another host, or a namespace of that team`;
     if (host === '*')
       return `the team ${team} may not serve all hosts; name a host in each rule, and use the path / instead of a defaultBackend`;
     return `the host ${host} is not in a domain of the team ${team}; an administrator can add it with: nestor team set ${team} --domain '${host}'`;

@@ -53,7 +53,7 @@ export function describeForgottenChoice(facts: DiskFacts): string[] {
   return [
     `which copies of replicated volumes were in use after the recovery at ${last.time}, because the backup is older. ` +
       'A pod may start on a copy that was given up then. When the server with the data in use has rejoined, ' +
-      'nestor status reports that data, and nestor volume rollback returns to it',
+      'nestor status reports that data, and the command that returns to it',
   ];
 }
 
@@ -74,7 +74,7 @@ export function describeVolumes(facts: DiskFacts): Record<'keeps' | 'loses' | 'u
     keeps.push(`the replicated volumes ${primary.join(', ')}, of which this server is the primary`);
   if (standby.length > 0)
     keeps.push(
-      `the standby copies of ${standby.join(', ')}. Their pods wait until the primary rejoins, or until nestor volume promote`,
+      `the standby copies of ${standby.join(', ')}. Their pods wait until the primary rejoins, or until you promote the standby`,
     );
   if (primary.length + standby.length > 0 && peers.length > 0) {
     loses.push(
