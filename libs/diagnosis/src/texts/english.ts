@@ -318,7 +318,7 @@ export const englishCauses = {
   },
   'scheduler-absent': {
     summary: 'Scheduler "{name}" has not looked at the pod.',
-    nextStep: 'Correct or remove schedulerName, or start that scheduler.',
+    nextStep: 'Start that scheduler. If its name is wrong, correct or remove schedulerName.',
   },
   'scheduling-gated': {
     summary: 'The pod waits for its scheduling gates: {gates}.',
