@@ -59,15 +59,20 @@ describe('replicated volumes with damaged and full disks', () => {
   });
 
   it('rebuilds a deleted standby, also if the stream is cut off', async () => {
-    const { primary, folder, current, onStandby, expectCopy } = await create('cut');
+    const { primary, folder, current, onStandby } = await create('cut');
     await lab.inPod('cut', 'head -c 20M /dev/urandom >/data/large');
     await lab.replicated('default/cut');
     await onStandby(`btrfs subvolume delete ${folder}/*`);
     await lab.until(() => lab.servers.sh(primary, "pkill -KILL -f '^btrfs --quiet send'"));
-    await expectCopy('first');
-    expect(await onStandby(`cksum <${current}/data/large`)).toBe(
-      await lab.servers.sh(primary, `cksum <${folder}/live/data/large`),
-    );
+    const readFiles = (host: string, path: string): Promise<string> =>
+      lab.servers.sh(host, `cd ${path}/data && cat note && cksum <large`);
+    const expected = await readFiles(primary, `${folder}/live`);
+    // A standby that fails without having a copy gets a second one beside it at once, and either may finish first.
+    await lab.until(async () => {
+      const { standbys } = await lab.volume('default/cut');
+      expect(standbys).toHaveLength(1);
+      expect(await readFiles(standbys[0]!.node, current)).toBe(expected);
+    });
   });
 
   it("keeps the last copy while the standby's pool is full", async () => {
