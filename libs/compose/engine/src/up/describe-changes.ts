@@ -6,7 +6,6 @@ import { hostsOf } from '../control/handover';
 import { servicesIn } from '../control/removal';
 import { containersOf, splitDigest } from '../state/image-facts';
 import { asJob, hasPods, isCurrent, isScheduled, type LiveObject, serviceOf } from '../state/project-objects';
-import { type LiveWorkload } from '../state/service-state';
 
 /** On a workload: the variables that were changed without a file, with commas between them. */
 export const editedVariablesAnnotation = 'compose.nestor.dev/edited-variables';
@@ -40,7 +39,7 @@ export interface ReleasePlan {
 }
 
 interface ServiceFacts extends Pick<ServiceChange, 'action' | 'isUnavailable' | 'stopsRun'> {
-  readonly workload: LiveWorkload;
+  readonly workload: LiveObject;
 }
 
 export interface ChangeFacts {
