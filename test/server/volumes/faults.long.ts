@@ -67,7 +67,7 @@ describe('replicated volumes with damaged and full disks', () => {
     const readFiles = (host: string, path: string): Promise<string> =>
       lab.servers.sh(host, `cd ${path}/data && cat note && cksum <large`);
     const expected = await readFiles(primary, `${folder}/live`);
-    // A standby that fails without having a copy gets a second one beside it at once, and either may finish first.
+    // When the rebuild fails, the controller starts another on the third server. Whichever finishes first stays as the standby.
     await lab.until(async () => {
       const { standbys } = await lab.volume('default/cut');
       expect(standbys).toHaveLength(1);

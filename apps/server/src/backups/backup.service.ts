@@ -124,7 +124,7 @@ export class BackupService implements OnApplicationBootstrap {
     const { directory } = this.local;
     const server = await readLocalServer(directory.root);
     const schedule = await scheduleOf(server);
-    // Between distant servers, each connection and each read in sequence costs up to three round trips of the status's time limit.
+    // One connection and parallel reads keep this within the status's time limit when the servers are far apart.
     const [{ state, isRunning }, origin] = await this.store.use((store) =>
       Promise.all([this.readProgress(store), readOrigin(store, this.local)]),
     );
@@ -177,7 +177,7 @@ export class BackupService implements OnApplicationBootstrap {
   }
 
   private async readProgress(store: KeyValueStore): Promise<{ state: BackupState; isRunning: boolean }> {
-    // A backup may begin or end between the reads.
+    // The lock is read before and after the state, so that a backup that starts or ends meanwhile does not look as if it was killed.
     const wasRunning = (await lockHolder(store, this.local, 'backup')) !== undefined;
     const state = await readState(store, await readLocalServer(this.local.directory.root));
     return { state, isRunning: wasRunning || (await lockHolder(store, this.local, 'backup')) !== undefined };

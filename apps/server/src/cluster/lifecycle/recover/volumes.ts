@@ -3,10 +3,10 @@ import { type PoolRecords, supersedes } from '#volumes/replicated';
 import { type Peer } from '../store-facts';
 import { describeUnreadPool, listRoles } from '../volume-facts';
 
-/** What a recovery knows about replicated volumes. */
+/** The input from which `nestor server recover` plans what happens to replicated volumes. */
 export interface DiskFacts {
   readonly self: Pick<ServerIdentity, 'name' | 'recoveries'>;
-  /** When the backup was taken. Absent without a backup, and until it has been read. */
+  /** With `--from-backup`: when that backup was taken. Absent until the backup has been read. */
   readonly savedAt?: string;
   /** All other known servers, also those that do not respond. */
   readonly peers: readonly Peer[];
@@ -19,7 +19,7 @@ interface OutdatedPrimary {
   readonly successor: string;
 }
 
-/** The volumes of which the disk of `server` says that it is the primary, although they have continued on a successor. */
+/** The volumes for which `server` still has a writable copy, although another server has since become the primary. */
 export function findOutdatedPrimaries(server: string, facts: DiskFacts): OutdatedPrimary[] {
   const { self, records, peers } = facts;
   const recoveries = listKnownRecoveries(facts);
@@ -33,19 +33,19 @@ export function findOutdatedPrimaries(server: string, facts: DiskFacts): Outdate
   });
 }
 
-/** A store from a backup may not know where a volume has continued. It then relies on the server that rejoins first. */
+/** A backup may predate a change of a volume's primary. The pod then starts on the copy of whichever server rejoins first. */
 export function adviseRejoinOrder(facts: DiskFacts): string[] {
   return facts.peers.flatMap(({ name }) =>
     findOutdatedPrimaries(name, facts)
       .filter(({ successor }) => successor !== facts.self.name && successor !== name)
       .map(
         ({ claim, successor }) =>
-          `Afterwards, repair ${successor} before ${name}. Otherwise the pod of ${claim} may start on the outdated data of ${name}.`,
+          `Afterwards, repair ${successor} before ${name}, unless ${successor} is lost. Otherwise the pod of ${claim} may start on the outdated data of ${name}.`,
       ),
   );
 }
 
-/** Applies also without peers: servers that an earlier recovery has dropped may still rejoin. */
+/** Warns if the backup predates the last recovery, even without peers: servers that this recovery has dropped may still rejoin. */
 export function describeForgottenChoice(facts: DiskFacts): string[] {
   const { savedAt } = facts;
   const last = listKnownRecoveries(facts).at(-1);
@@ -86,7 +86,7 @@ export function describeVolumes(facts: DiskFacts): Record<'keeps' | 'loses' | 'u
   return { keeps, loses, unknown };
 }
 
-/** The longest list, since this server may have been down during the last recovery. The oldest comes first. */
+/** The cluster's recoveries, the oldest first. A peer may know more of them, if this server was down during the last one. */
 function listKnownRecoveries({ self, peers }: DiskFacts): readonly Recovery[] {
   const lists = [self.recoveries ?? [], ...peers.map(({ lineage }) => lineage?.recoveries ?? [])];
   return lists.reduce((longest, list) => (list.length > longest.length ? list : longest));
