@@ -16,11 +16,12 @@ function ignoreLostOutput(this: NodeJS.WriteStream, error: NodeJS.ErrnoException
 protectConsole();
 setUpConnections();
 
+const [, , command, subcommand] = process.argv;
 void runCli(process.argv).then((exitCode) => {
   process.exitCode = exitCode;
   const exitSoon = (): void => void setTimeout(() => process.exit(), EXIT_GRACE_MS).unref();
   // Sockets and timers that a failed start left open must not keep the process alive.
   if (exitCode !== 0) exitSoon();
   // grpc-js cannot cancel an attempt to connect to a lost server, which takes two minutes. A slow reader still gets all output.
-  else if (process.argv[2] === 'server') process.stdout.write('', exitSoon);
+  else if (command === 'server' || (command === 'remote' && subcommand === 'agent')) process.stdout.write('', exitSoon);
 });

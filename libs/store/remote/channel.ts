@@ -20,6 +20,14 @@ export function openClient(endpoint: string, tls: ConnectTls | undefined, keepAl
   });
 }
 
+/**
+ * grpc-js resolves an IP address in the next turn of the event loop, even if the client has been closed meanwhile. The closed client then
+ * reconnects for ever. So this closes it after that turn.
+ */
+export function closeClient(client: Client): void {
+  setImmediate(() => client.close());
+}
+
 function secure(host: string, tls: ConnectTls | undefined): ChannelCredentials {
   if (tls === undefined) throw storeErrors.invalid('an https:// endpoint needs the CA that signs its certificate');
   const { caPem, certificatePem, keyPem } = tls;

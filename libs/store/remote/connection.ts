@@ -8,7 +8,7 @@ import {
 } from '@grpc/grpc-js';
 import { type Clock, type Timer } from '#machinery';
 import { type ConnectTls } from '../src/connect-options';
-import { openClient } from './channel';
+import { closeClient, openClient } from './channel';
 
 /** Minimum limit for connecting, including TLS, so that it succeeds on a busy machine. */
 const MIN_CONNECT_MS = 4_000;
@@ -96,7 +96,7 @@ export class Connection {
     this.isClosed = true;
     this.removeRenewalListener?.();
     this.connecting?.cancel();
-    this.client.close();
+    closeClient(this.client);
   }
 
   private markResponsive(): void {
@@ -107,7 +107,7 @@ export class Connection {
   private replaceClient(client: Client): void {
     if (this.isClosed || client !== this.client) return;
     this.client = this.open();
-    client.close();
+    closeClient(client);
     this.connect();
     this.onChange();
   }
@@ -118,7 +118,7 @@ export class Connection {
     const follow = (): void => {
       const state = channel.getConnectivityState(false);
       if (state === connectivityState.SHUTDOWN) return;
-      if (client === this.client) this.watchConnecting(client, state);
+      if (client === this.client && !this.isClosed) this.watchConnecting(client, state);
       channel.watchConnectivityState(state, Infinity, () => {
         this.onChange();
         follow();

@@ -3,7 +3,9 @@ import fs from 'node:fs';
 import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
-import { type KeyValueStore, StoreError, type WatchBatch } from '#store';
+import { setTimeout as wait } from 'node:timers/promises';
+import { systemClock } from '#machinery';
+import { connectOperator, type KeyValueStore, StoreError, type WatchBatch } from '#store';
 import { eventually } from '../../tools/eventually';
 import { freePort } from '../../tools/free-ports';
 import { type Certificates, clientTls, makeCertificates, serverTls } from './certificates';
@@ -239,6 +241,28 @@ it.each([
     expect((await read).count).toBe(0);
   } finally {
     socket.destroy();
+  }
+});
+
+it('does not connect any more after it is closed, also if a request has just timed out', async () => {
+  await server.kill();
+  let connections = 0;
+  // The first connection gets no response. The others fail, which a client that is still open would retry.
+  const silentServer = net.createServer((socket) => {
+    socket.on('error', () => undefined).resume();
+    if (++connections > 1) socket.destroy();
+    else silentServer.once('stop', () => socket.destroy());
+  });
+  await once(silentServer.listen(port, '127.0.0.1'), 'listening');
+  try {
+    const endpoint = `http://127.0.0.1:${port}`;
+    const operator = await connectOperator({ endpoint, clock: systemClock, requestTimeoutMs: 1_000 });
+    await expect(operator.status().finally(() => operator.close())).rejects.toMatchObject({ code: 'unavailable' });
+    await wait(1_000);
+    // The timeout has begun a second connection.
+    expect(connections).toBeLessThanOrEqual(2);
+  } finally {
+    silentServer.close().emit('stop');
   }
 });
 
