@@ -113,6 +113,7 @@ describe('commands with --ssh', () => {
     expect(await lab.sh('kubectl --context prod get nodes')).toMatch(/host2 +Ready/);
     await expect(lab.sh('nestor server join --ssh worker --context prod')).rejects.toThrow('is a worker already');
     await expect(lab.sh('nestor status --ssh worker')).rejects.toThrow('is a worker; give --ssh a server');
+    expect(await lab.sh('nestor store status --ssh ops@10.0.0.11')).toContain('10.0.0.11:2379');
   });
 
   it('installs the same build on all machines before it restarts them, and goes back if it cannot', async () => {

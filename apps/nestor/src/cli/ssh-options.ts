@@ -6,7 +6,7 @@ import { commandPath, commandsOf, hasOption } from './cluster-options';
 type Flag = readonly [name: string, value?: string];
 
 const takesSsh =
-  /^(server (?!run|act|installed|archive|backup (scheduled|volumes)).*|(volume|team|user|token) .*|node (join|reset)|pki rotate-ca|status|why|logs|upgrade|support-bundle)$/;
+  /^(server (?!run|act|installed|archive|backup (scheduled|volumes)).*|(volume|team|user|token) .*|node (join|reset)|pki rotate-ca|store status|status|why|logs|upgrade|support-bundle)$/;
 const setsUpMachine = /^(server (init|join|restore)|node join)$/;
 
 const contextHelp: Readonly<Record<string, string>> = {
