@@ -4,6 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type BackupSummary } from '#servers-api';
 import { eventually } from '../tools/eventually';
+import { createBucket, startS3 } from './s3-server';
 import { ServersLab, START_MS } from './servers-lab';
 
 const example = join(__dirname, '../../examples/postgres');
@@ -94,7 +95,6 @@ describe('backups and upgrades of three servers', () => {
 
   beforeAll(async () => {
     lab = await ServersLab.create(5);
-    const identity = { name: 'nestor', credentials: [{ accessKey: 'id', secretKey: 'secret' }], actions: ['Admin'] };
     const settings = {
       backupLocation: 's3://backups/shop',
       backupSchedule: 'off',
@@ -104,7 +104,6 @@ describe('backups and upgrades of three servers', () => {
       backupS3CredentialsFile: file('credentials'),
     };
     const contents = {
-      's3.json': JSON.stringify({ identities: [identity] }),
       credentials: '[default]\naws_access_key_id = id\naws_secret_access_key = secret\n',
       key: 'the key of this cluster\n',
       'other-key': 'the key of another cluster\n',
@@ -118,12 +117,10 @@ describe('backups and upgrades of three servers', () => {
         .replace('periodSeconds: 2', '$&\n            timeoutSeconds: 60'),
     };
     for (const [name, content] of Object.entries(contents)) writeFileSync(file(name), content);
-    const weed = `weed server -ip=10.0.0.14 -dir=/var/lib -volume.max=20 -master.volumeSizeLimitMB=256 -s3 -s3.config=${file('s3.json')}`;
-    lab.start('host4', `exec ${weed} >/var/lib/log 2>&1`);
+    await startS3(lab, 'host4');
     execFileSync('sh', ['-c', '"$0" >"$1"', join(example, 'image.sh'), file('image.tar')]);
-    await eventually(() => lab.sh('host4', `curl --silent ${endpoint}`), START_MS);
     await expect(lab.init('host1', `--config ${file('cluster.yaml')}`)).rejects.toThrow('NoSuchBucket');
-    await lab.sh('host4', 'echo s3.bucket.create -name backups | weed shell -master=10.0.0.14:9333');
+    await createBucket(lab, 'host4', 'backups');
     await lab.formCluster(`--config ${file('cluster.yaml')}`, servers);
     await Promise.all(['host2', 'host3'].map(importImage));
     await joinWorker();

@@ -1,11 +1,12 @@
 /** @needs root nats dockerd pebble wireguard sshd sudo pinned-node btrfs postgres restic seaweedfs */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type BackupSummary } from '#servers-api';
 import { eventually } from '../tools/eventually';
 import { Pebble } from '../tools/pebble';
 import { documentedSteps } from './documented-steps';
+import { createBucket, startS3 } from './s3-server';
 import { ServersLab, START_MS } from './servers-lab';
 import { SshLab } from './ssh/ssh-lab';
 
@@ -78,14 +79,9 @@ describe('the commands of docs/operate/production.md', () => {
     }
   }
 
-  async function startS3(): Promise<void> {
-    const config = join(lab.directory, 's3.json');
-    const identity = { name: 'nestor', credentials: [{ accessKey: 'id', secretKey: 'secret' }], actions: ['Admin'] };
-    writeFileSync(config, JSON.stringify({ identities: [identity] }));
-    const flags = `-ip=${S3_ADDRESS} -dir=/var/lib/s3 -volume.max=20 -master.volumeSizeLimitMB=256 -s3 -s3.config=${config}`;
-    lab.start(ssh.laptop, `mkdir /var/lib/s3; exec weed server ${flags} >/var/lib/s3.log 2>&1`);
-    await eventually(() => lab.sh(ssh.laptop, `curl -sS http://${S3_ADDRESS}:8333`), START_MS);
-    await lab.sh(ssh.laptop, `echo s3.bucket.create -name backups | weed shell -master=${S3_ADDRESS}:9333`);
+  async function prepareBucket(): Promise<void> {
+    await startS3(lab, ssh.laptop);
+    await createBucket(lab, ssh.laptop, 'backups');
     await ssh.sh(`printf 'aws_access_key_id = id\\naws_secret_access_key = secret\\n' >s3-credentials`);
   }
 
@@ -135,7 +131,7 @@ describe('the commands of docs/operate/production.md', () => {
   });
 
   it('schedules backups to a bucket', async () => {
-    await startS3();
+    await prepareBucket();
     const [configure, check] = blocksOf('Schedule backups');
     await onLaptop(configure!);
     await lab.waitUntilHealthy('host1');

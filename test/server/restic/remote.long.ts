@@ -7,6 +7,7 @@ import { expectAdviceWorks } from '../../tools/advice';
 import { eventually } from '../../tools/eventually';
 import { ServerUser } from '../advice/server-user';
 import { Database } from '../database';
+import { createBucket, startS3 } from '../s3-server';
 import { ServersLab, START_MS } from '../servers-lab';
 import { DIGEST, evaluateIn, startKeepers, writeRandomFiles } from './keepers';
 
@@ -41,15 +42,12 @@ describe.each([
   beforeAll(async () => {
     lab = await ServersLab.create(5);
     root = new ServerUser(lab, 'host1');
-    const identity = { name: 'nestor', credentials: [{ accessKey: 'id', secretKey: 'secret' }], actions: ['Admin'] };
-    writeFileSync(file('s3.json'), JSON.stringify({ identities: [identity] }));
     writeFileSync(file('credentials'), 'aws_access_key_id = id\naws_secret_access_key = secret\n');
     writeFileSync(file('key'), 'the key of this repository\n');
-    const s3 = `-volume.max=20 -master.volumeSizeLimitMB=256 -s3 -s3.config=${file('s3.json')}`;
-    lab.start('host4', `exec weed server -ip=10.0.0.14 -dir=/var/lib ${s3} >/var/lib/log 2>&1`);
+    await startS3(lab, 'host4');
     await sh(`ln -sf ${findRestic()} ${file('programs/restic')}`);
     await lab.formCluster('--runtime native --replicated-volumes 2Gi', servers);
-    await lab.sh('host4', 'echo s3.bucket.create -name backups | weed shell -master=10.0.0.14:9333');
+    await createBucket(lab, 'host4', 'backups');
     await lab.must('switch', 'tc qdisc add dev to-host4 root tbf rate 6mbit burst 32k latency 400ms');
     const database = new Database(lab, 'host2');
     await database.importImage('host2');
@@ -127,9 +125,10 @@ describe.each([
     const replaceBallast = (megabytes: number): Promise<string> =>
       evaluateIn(lab, 'shop/local', `fs.writeFileSync("ballast", crypto.randomBytes(${megabytes}e6))`);
     for (const megabytes of [40, 1]) await replaceBallast(megabytes).then(backUp);
-    const leaveLittleRoom = 'mount -o remount,size=$(($(du -sk /var/lib/sftp | cut -f1) + 4000))k /var/lib/sftp';
+    // The new ballast is one pack, which does not fit. The room is enough for the other volumes and the store, so the backup is incomplete, and does not fail.
+    const leaveLittleRoom = 'mount -o remount,size=$(($(du -sk /var/lib/sftp | cut -f1) + 10000))k /var/lib/sftp';
     await lab.sh('host5', leaveLittleRoom);
-    await replaceBallast(20);
+    await replaceBallast(12);
     await expect(backUp()).rejects.toThrow('lower backupRetention');
     const keeps = ['Hourly', 'Daily', 'Weekly', 'Monthly'].map((kind) => `backupKeep${kind}`);
     await sh(`nestor server config set backupRetention=1 ${keeps.map((key) => `${key}=0`).join(' ')} --yes`);
