@@ -41,7 +41,7 @@ export async function readCredentials(options: AdministratorOptions): Promise<Ac
   } = options;
   if (kubeconfig !== undefined && statSync(kubeconfig, { throwIfNoEntry: false }) === undefined)
     throw new UserError(
-      `there is no kubeconfig at ${kubeconfig}; start a cluster, or select one with --name or --kubeconfig`,
+      `there is no kubeconfig at ${kubeconfig}; start a cluster, or select one with --context, --name or --kubeconfig`,
     );
   const isLocal = isLocalCluster(options);
   const access = await loadKubeconfig({ kubeconfig, context, isLocal }).catch((error: unknown) => {

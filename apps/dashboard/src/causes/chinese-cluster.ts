@@ -68,7 +68,7 @@ export const chineseClusterProblems = {
   },
   'server-unreachable': {
     summary: '该服务器没有响应，因此其状态未知。',
-    nextStep: '请开启该机器或恢复其网络。如果其地址已变更，请参阅运维手册中的“A server has a new address”。',
+    nextStep: '请检查该机器是否已开机且网络正常。如果其地址已变更，请参阅运维手册中的“A server has a new address”。',
   },
   'server-restarting': {
     summary: '该服务器没有响应，此时升级或设置变更正在重启各服务器。',
@@ -213,7 +213,7 @@ export const chineseClusterProblems = {
   },
   'backup-failed': {
     summary: '{machine} 在 {time} 的备份失败了。',
-    nextStep: '请解决错误信息指出的问题。计划备份会在一小时内重试。',
+    nextStep: '如果错误信息指出了原因，请先解决。计划备份会在一小时内重试。',
   },
   'backup-repository-locked': {
     summary: '{machine} 上 {time} 的备份失败，因为 restic 仓库已被锁定。',

@@ -93,7 +93,7 @@ export const englishClusterProblems = {
   'server-unreachable': {
     summary: 'The server does not respond, so its state is unknown.',
     nextStep:
-      'Switch its machine on, or restore its network. If its address has changed, see "A server has a new address" in the runbooks.',
+      'Check that its machine is on and has a network. If its address has changed, see "A server has a new address" in the runbooks.',
     steps: ['restart-server', 'remove-server'],
   },
   'server-restarting': {
@@ -274,7 +274,7 @@ export const englishClusterProblems = {
   // Backups
   'backup-failed': {
     summary: 'The backup of {time} on {machine} has failed.',
-    nextStep: 'Correct what the error names. A scheduled backup is tried again within an hour.',
+    nextStep: 'If the error names a cause, correct it. A scheduled backup is tried again within an hour.',
     steps: ['take-backup'],
   },
   'backup-repository-locked': {

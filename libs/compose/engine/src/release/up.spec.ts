@@ -116,7 +116,7 @@ it('takes a claim that was undeleted, and no other claim that is not its own', a
     });
   addClaim('foreign');
   addClaim('undeleted', { 'volumes.nestor.dev/adopted': 'true' });
-  await expect(shop.up(withFiles('foreign'))).rejects.toThrow('does not belong to the project');
+  await expect(shop.up(withFiles('foreign'))).rejects.toThrow(/does not belong to the project.*external: true/);
   for (const _ of ['adopts', 'owns']) await shop.up(withFiles('undeleted'));
   expect(await shop.list('PersistentVolumeClaim')).toContain('persistentvolumeclaim/undeleted');
 });

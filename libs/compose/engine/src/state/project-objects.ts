@@ -236,7 +236,12 @@ export class ProjectObjects {
     if (live === undefined) return undefined;
     if (!this.owns(live) && !isAdoptable(live)) {
       const problem = `${shownName(live)} in the namespace ${this.namespace} does not belong to the project ${this.project}`;
-      throw new UserError(`${problem}; give this project a namespace of its own, with --namespace`);
+      const ownNamespace = 'give this project a namespace of its own, with --namespace';
+      throw new UserError(
+        manifest.kind === 'PersistentVolumeClaim'
+          ? `${problem}. To use its data, declare the volume with external: true. To start with an empty volume, rename it, or ${ownNamespace}`
+          : `${problem}; ${ownNamespace}`,
+      );
     }
     if (live.metadata?.deletionTimestamp === undefined) return live;
     await this.remove([live]);

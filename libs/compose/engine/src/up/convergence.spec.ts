@@ -61,6 +61,6 @@ describe('the plan for a Job', () => {
     await shop.up(project(changed));
     expect(job().metadata!.uid !== uid).toBe(runsAgain);
     expect(shop.lines.join('\n').includes('migrate runs again')).toBe(runsAgain);
-    expect(shop.lines.join('\n').includes('that run is stopped')).toBe(isRunning && runsAgain);
+    expect(shop.lines.join('\n').includes('the release stops it')).toBe(isRunning && runsAgain);
   });
 });

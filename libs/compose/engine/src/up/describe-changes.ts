@@ -18,7 +18,7 @@ export interface NameChanges {
 
 export interface ServiceChange {
   readonly service: string;
-  /** `update` changes the replicas or update settings. `run` is for a Job, and `schedule` for a new or changed CronJob. */
+  /** `update` changes what needs no restart, such as the number of replicas. `run` is for a Job, and `schedule` for a new or changed CronJob. */
   readonly action: 'create' | 'replace' | 'update' | 'start' | 'run' | 'schedule' | 'remove' | 'keep';
   readonly schedule?: string;
   /** With their digests, as far as they are known. */
@@ -98,7 +98,9 @@ export function formatChanges({ services, domains }: ReleasePlan): string[] {
   return [
     ...services.flatMap((change) => [
       `${change.service} ${describeAction(change)}`,
-      ...(change.stopsRun ? ['  it is still running; that run is stopped, and may leave its work half done'] : []),
+      ...(change.stopsRun
+        ? ['  it is still running; unless it ends first, the release stops it, which may leave its work half done']
+        : []),
       ...formatNames('variable', change.variables).map((line) => `  ${line}`),
       ...change.undoes.map((name) => `  this undoes the change of ${name} that was made in the dashboard`),
     ]),
@@ -122,7 +124,7 @@ function describeAction({ action, schedule, images, previousImages, isUnavailabl
     create: `starts with ${images}`,
     start: 'starts again',
     replace: `is replaced with ${images}${instead}, and ${isUnavailable ? 'is unavailable' : 'keeps serving'} meanwhile`,
-    update: 'gets other replicas or update settings',
+    update: 'is updated without a restart',
     run: `runs ${previousImages === undefined ? '' : 'again '}with ${images}${instead}`,
     schedule: `runs with ${images}${instead} on the schedule ${schedule}`,
     remove: 'is removed',

@@ -94,7 +94,7 @@ export function planRecover(facts: RecoverFacts): RecoverPlan | AlreadyRecovered
     source: 'own-store',
     notes: [
       ...recovery.notes,
-      `Its store is at revision ${own.revision}, with ${own.undecidedEntries} later log entries that are not known to be committed. Its log was last written at ${facts.writtenAt}.`,
+      `This server's store is at revision ${own.revision}, with ${own.undecidedEntries} later log entries that are not known to be committed. Its log was last written at ${facts.writtenAt}.`,
     ],
     keeps: [
       'the store of this server, with all entries of its log',

@@ -74,7 +74,7 @@ export function describeVolumes(facts: DiskFacts): Record<'keeps' | 'loses' | 'u
     keeps.push(`the replicated volumes ${primary.join(', ')}, of which this server is the primary`);
   if (standby.length > 0)
     keeps.push(
-      `the standby copies of ${standby.join(', ')}. Their pods wait until the primary rejoins, or until you promote the standby`,
+      `the standby copies of ${standby.join(', ')}. Their pods wait until the primary rejoins, or until you promote the standby; nestor status then shows that command`,
     );
   if (primary.length + standby.length > 0 && peers.length > 0) {
     loses.push(
