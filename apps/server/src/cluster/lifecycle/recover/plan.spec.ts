@@ -85,6 +85,11 @@ describe('planRecover', () => {
       expect(plan({ ...fromBackup, ...change })).toMatchObject({ reason: 'newer-elsewhere', message });
     });
 
+    it('warns of that refusal if it cannot read its own pool', () => {
+      const { unknown } = plan({ ...fromBackup, ...change, records: 'a dry run does not mount it' }) as RecoverPlan;
+      expect(unknown).toContainEqual(expect.stringMatching(/newer on b\. .* refuses/));
+    });
+
     it('names the volume if only this server has an intact store', () => {
       expect((plan(change) as RecoverPlan).loses.join()).toContain('the writes to one since it moved to b');
     });

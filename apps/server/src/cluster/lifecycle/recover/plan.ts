@@ -5,6 +5,7 @@ import { describePeers, type LogPosition, type OwnStore, type Peer, refuseWithPe
 import {
   adviseRejoinOrder,
   describeForgottenChoice,
+  describeMissingComparison,
   describeVolumes,
   type DiskFacts,
   findOutdatedPrimaries,
@@ -137,8 +138,8 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
     .sort((a, b) => a.count - b.count);
   if (better !== undefined && better.count < outdated.length) {
     const claims = outdated.map(({ claim }) => claim).join(', ');
-    const message = `pods would start here on outdated data of ${claims}; run nestor server recover --from-backup on ${better.name}`;
-    return refuseWithPeers('newer-elsewhere', message, peers);
+    const message = `pods would start here on outdated data of ${claims}; run nestor server recover --from-backup on ${better.name} instead, with the same backup`;
+    return refuseWithPeers('newer-elsewhere', message);
   }
   const volumes = describeVolumes(facts);
   const recovery = describeRecovery(facts);
@@ -157,6 +158,7 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
       ),
       ...describeForgottenChoice(facts),
       ...volumes.unknown,
+      ...describeMissingComparison(facts),
     ],
   };
 }

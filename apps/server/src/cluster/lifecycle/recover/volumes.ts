@@ -57,6 +57,15 @@ export function describeForgottenChoice(facts: DiskFacts): string[] {
   ];
 }
 
+/** A dry run does not mount the pool. The real run does, and may then refuse. */
+export function describeMissingComparison({ records, peers }: DiskFacts): string[] {
+  const others = peers.filter((peer) => Object.keys(peer.records ?? {}).length > 0).map(({ name }) => name);
+  if (typeof records !== 'string' || others.length === 0) return [];
+  return [
+    `whether the replicated volumes are newer on ${others.join(' or ')}. A run that can read this server's pool refuses in that case`,
+  ];
+}
+
 export function describeVolumes(facts: DiskFacts): Record<'keeps' | 'loses' | 'unknown', string[]> {
   const { self, records, peers } = facts;
   const { primary, standby } = listRoles(records, self.name);
