@@ -62,8 +62,10 @@ export function failureOf({ code, details }: ServiceError): Failure {
       if (/larger than max/.test(details))
         return { ...final('request-too-large'), error: storeErrors.requestTooLarge() };
   }
+  // grpc-js appends this label even if it has no note.
+  const message = details.replace(/ Resolution note: $/, '') || `gRPC status ${status[code]}`;
   return {
-    error: new StoreError('unavailable', details === '' ? `gRPC status ${status[code]}` : details),
+    error: new StoreError('unavailable', message),
     isTransient: true,
     hadNoEffect: refusals.has(details) || unsent.test(details),
   };

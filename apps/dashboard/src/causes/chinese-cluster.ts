@@ -68,7 +68,8 @@ export const chineseClusterProblems = {
   },
   'server-unreachable': {
     summary: '该服务器没有响应，因此其状态未知。',
-    nextStep: '请检查该机器是否已开机且网络正常。如果其地址已变更，请参阅运维手册中的“A server has a new address”。',
+    nextStep:
+      '如果该机器已关机或断网，请先恢复；否则请重新启动该服务器。如果其地址已变更，请参阅运维手册中的“A server has a new address”。',
   },
   'server-restarting': {
     summary: '该服务器没有响应，此时升级或设置变更正在重启各服务器。',

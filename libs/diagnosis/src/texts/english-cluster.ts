@@ -93,7 +93,7 @@ export const englishClusterProblems = {
   'server-unreachable': {
     summary: 'The server does not respond, so its state is unknown.',
     nextStep:
-      'Check that its machine is on and has a network. If its address has changed, see "A server has a new address" in the runbooks.',
+      'If its machine is off or has no network, correct that. Otherwise start the server again. If its address has changed, see "A server has a new address" in the runbooks.',
     steps: ['restart-server', 'remove-server'],
   },
   'server-restarting': {
@@ -361,7 +361,7 @@ export const englishClusterProblems = {
   },
   'volume-writes-kept': {
     summary:
-      '{holder} has kept writes aside that the volume lacks, from before the volume left that server. It took their snapshot at {time}. Snapshots of this kind: {count}.',
+      '{holder} has writes that the volume lacks, from before the volume moved to another server. It has kept them in a snapshot of {time}. Number of such snapshots: {count}.',
     nextStep: 'Decide whether you need those writes.',
     steps: ['copy-snapshot', 'roll-back-volume', 'delete-snapshot'],
   },
@@ -371,7 +371,7 @@ export const englishClusterProblems = {
     isExpected: true,
   },
   'volume-standby-behind': {
-    summary: 'The volume lacks a current standby, because the copy on {machines} is not up to date.',
+    summary: 'The volume lacks a current standby, because no copy on {machines} is up to date.',
     nextStep:
       'Wait while it catches up, or check that machine. After a minute of failure, another server with room gets a copy.',
   },

@@ -31,6 +31,12 @@ export class ClusterFacts {
     );
   }
 
+  /** Whether the server that has asked is no longer in the cluster, because a recovery has dropped it or it was removed. */
+  isSelfOutside(): boolean {
+    const { causes = [] } = this.findReport(this.seen.self)?.sections['membership'] ?? {};
+    return causes.some(({ id }) => id === 'server-stood-down' || id === 'server-removed');
+  }
+
   /** The parameters of the step that reads the log of a process. */
   describeLog(process: string, machine = this.seen.self): { machine: string; logFile: string } {
     const { logs = this.directory.logs } = this.findReport(machine) ?? {};

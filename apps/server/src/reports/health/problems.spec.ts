@@ -87,6 +87,14 @@ it.each<[string, Partial<Observations>, string[]]>([
   expect(find(seen)).toMatchObject({ problems: [{ id }], commands });
 });
 
+it('does not advise a server that has stood down to remove another one', () => {
+  const causes = [createProblem('server-stood-down', machineRef('a'), { machine: 'a' })];
+  const stoodDown = server('a', { sections: { membership: { lines: [], problems: [], causes } } });
+  const { commands } = find({ servers: [stoodDown, down('b')] });
+  expect(commands).toContain('b: systemctl restart nestor-server');
+  expect(commands).not.toContain('nestor server remove b');
+});
+
 it.each([
   ['no server has them ready', undefined, { id: 'component-down', object: { name: 'controllers' } }],
   [

@@ -25,10 +25,8 @@ export function findProblems(observations: Observations, directory: ServerDirect
 }
 
 /** A server that is stopped, or no longer in the cluster, runs no gateway. So the gateway's log would not help. */
-function hasStoppedOwnGateway({ reports, seen }: ClusterFacts): boolean {
-  const own = reports.find(({ name }) => name === seen.self);
-  const { causes = [] } = own?.sections['membership'] ?? {};
-  return own === undefined || causes.some(({ id }) => id === 'server-stood-down' || id === 'server-removed');
+function hasStoppedOwnGateway(facts: ClusterFacts): boolean {
+  return !facts.reports.some(({ name }) => name === facts.seen.self) || facts.isSelfOutside();
 }
 
 function findObjectProblems(facts: ClusterFacts): Findings {

@@ -36,7 +36,8 @@ class ServerProblemFinder {
 
   addUnreachable(machine: string, error: string): void {
     const { hasLeader, seen } = this.facts;
-    const lostServer = hasLeader && machine !== seen.self ? machine : undefined;
+    const canRemove = hasLeader && machine !== seen.self && !this.facts.isSelfOutside();
+    const lostServer = canRemove ? machine : undefined;
     const details = { evidence: quote('error', error) };
     this.unchecked.push(`servers/${machine}/`, 'differences/');
     if (seen.rollingRestart?.server === machine)
