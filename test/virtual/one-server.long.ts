@@ -70,8 +70,10 @@ describe('one server with Debian 13', () => {
   });
 
   it('restarts from a newly unpacked archive, while pods keep running', async () => {
-    const listPods = (): Promise<string> => server.sh('pgrep httpd');
+    // httpd forks for each request of a probe. Only the containers' first processes lead a session.
+    const listPods = (): Promise<string> => server.sh(`ps -C httpd -o pid=,sid= | awk '$1 == $2 { print $1 }'`);
     const before = await listPods();
+    expect(before).toMatch(/^(\d+\n){2}$/);
     await server.sh(`mv /opt/nestor /opt/nestor.old; tar -xzf ${ARCHIVE_NAME} -C /opt`);
     expect(await server.sh('sudo nestor upgrade')).toContain('All servers run');
     expect(await server.sh('rm -r /opt/nestor.old; needrestart -b -l')).not.toContain('nestor');
