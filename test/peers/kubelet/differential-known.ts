@@ -38,6 +38,8 @@ export const incidental: readonly RegExp[] = [
   /kubelet: event Warning FailedMount .*failed to sync \w+ cache/,
   // The kubelet's volume manager can ask for a ConfigMap or Secret before the pod's worker has registered it. It then tries again.
   /kubelet: event Warning FailedMount .*object \S+ not registered$/,
+  // The kubelet's volume manager can also be the first to create the pod's directory, which then gets the mode 755 instead of 750.
+  /^host (kubelet: pod directory \S+\/UID drwxr-xr-x|nestor: pod directory \S+\/UID drwxr-x---) 0:0$/,
   /nestor: \S*(\.user\.linux|status\.(allocatedResources|resources))\./,
   /^node \w+: node\.(allocatable\.|nodeInfo\.(kubelet|containerRuntime)Version)/,
   /^node nestor: node\.(declaredFeatures|features|runtimeHandlers)/,
