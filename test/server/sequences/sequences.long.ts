@@ -44,16 +44,18 @@ async function chooseCases(): Promise<Case[]> {
   return cases;
 }
 
-jest.setTimeout(30 * 60_000);
+jest.setTimeout(Math.max(COUNT, 3) * 10 * 60_000);
 
 describe('sequences of the simulation on real servers', () => {
   /** A sequence waits much of its time, but the start of a cluster keeps two processors busy. */
   const clusters = new Semaphore(availableParallelism() + 1);
   const starts = new Semaphore(1);
-  let cases: Case[];
+  let results: PromiseSettledResult<void>[];
 
+  // With `it.concurrent`, jest would refuse to load modules whenever one of the tests has ended.
   beforeAll(async () => {
-    cases = await chooseCases();
+    const cases = await chooseCases();
+    results = await Promise.allSettled(cases.map((one) => clusters.run(() => runCase(one))));
   });
 
   async function runCase({ sequence, prediction }: Case): Promise<void> {
@@ -71,8 +73,11 @@ describe('sequences of the simulation on real servers', () => {
     }
   }
 
-  it.concurrent.each(Array.from({ length: COUNT }, (_, index) => index))(
+  it.each(Array.from({ length: COUNT }, (_, index) => index))(
     'keep the four promises and end as the model does: %i',
-    (index) => clusters.run(() => runCase(cases[index]!)),
+    (index) => {
+      const result = results[index]!;
+      if (result.status === 'rejected') throw result.reason;
+    },
   );
 });

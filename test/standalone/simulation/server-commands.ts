@@ -284,6 +284,8 @@ export class ServerCommands {
 
   /** `backup restore --claim … --overwrite`. The previous volume is retained. */
   restoreClaim(host: Host): void {
+    // The real command refuses a full pool.
+    if (host.isFull) return;
     const cluster = host.cluster!;
     const [{ state }, { data }, volume] = [cluster, this.backup!, `pvc-${this.world.now()}`];
     cluster.releaseClaim();
