@@ -9,6 +9,7 @@ export {
   claimIdentity,
   type LocalRecord,
   type LocalRecords,
+  missingVolumeMark,
   reportedRecords,
   supersededMark,
   whySuperseded,

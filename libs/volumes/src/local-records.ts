@@ -26,6 +26,11 @@ export type LocalRecords = Readonly<Record<string, LocalRecord>>;
 /** Part of the FailedMount event of a pod whose claim is superseded. `nestor why` recognises the event by this text. */
 export const supersededMark = 'is from a store that went back in time';
 
+/** Part of the FailedMount event of a pod whose local volume is not on its node. `nestor status` recognises the event by this text. */
+export function missingVolumeMark(volume: string): string {
+  return `of volume ${volume} is missing`;
+}
+
 const MAX_FORMER_CLAIMS = 5;
 
 export function claimIdentity(claim: DeepReadonly<PersistentVolumeClaim>): ClaimIdentity {

@@ -69,6 +69,20 @@ describe('the advice of three servers', () => {
     await root.expectNoProblems();
   });
 
+  it('restores a local volume that its server has lost, as in a reinstallation', async () => {
+    const node = '/var/lib/nestor/nodes/host1';
+    const note = await sh(`cat ${node}/local-volumes/*/note`);
+    await eventually(() => sh('nestor server backup'), limitMs);
+    await sh(
+      `systemctl stop nestor-server; rm -r ${node}/local-volumes ${node}/volume-records; systemctl start nestor-server`,
+    );
+    await eventually(() => sh('sed s/host2/host1/ test/server/recovery/notes.yaml | kubectl apply -f -'), limitMs);
+    const before = (): Promise<string> => sh('kubectl delete pod notes');
+    await expectAdviceWorks(root, 'local-volume-missing', 'restore-claim', { limitMs, before });
+    expect(await sh(`cat ${node}/local-volumes/*/note`)).toBe(note);
+    await root.expectNoProblems();
+  });
+
   it('repairs a damaged store', async () => {
     await lab.sh('host3', 'systemctl stop nestor-server');
     await lab.corruptStore('host3');

@@ -2,7 +2,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { exists, ignoreCodes, readPrivateFile, writeFileAtomically } from '#host';
 import { Semaphore } from '#machinery';
-import { type ClaimIdentity, type LocalRecord, supersededMark, whySuperseded } from '#volumes';
+import { type ClaimIdentity, type LocalRecord, missingVolumeMark, supersededMark, whySuperseded } from '#volumes';
 import { volumesFolder } from '../node/volumes-directory';
 import { openToAll } from './fs-group';
 
@@ -39,7 +39,7 @@ export async function locateLocalVolume(
   if (!(await exists(directory))) {
     if (recorded !== undefined || volume.isInUse || volume.path !== own) {
       throw new Error(
-        `the directory ${directory} of volume ${volume.name} is missing: restore it, or create it to start with an empty volume`,
+        `the directory ${directory} ${missingVolumeMark(volume.name)}: restore it, or create it to start with an empty volume`,
       );
     }
     // Keeps other users of the host out.

@@ -403,8 +403,15 @@ export const englishClusterProblems = {
   },
   'volumes-stranded': {
     summary: 'The machine is not in the cluster, but has the volumes of {claims}.',
-    nextStep: 'Their pods wait. Join the machine again under this name, or restore the volumes.',
+    nextStep:
+      'Their pods wait. If the machine still has their data, join it again under this name. Otherwise restore the volumes.',
     steps: ['restore-node-volumes'],
+  },
+  'local-volume-missing': {
+    summary: "The claim's local volume is no longer on {machine}, so its pods cannot start.",
+    nextStep:
+      "If the machine was reinstalled or has left the cluster, the data is gone from it. Otherwise check that the volume's disk is mounted. Stop the pods before you restore the claim.",
+    steps: ['restore-claim'],
   },
   'volume-object-malformed': {
     summary: 'The {kind} is malformed, and Nestor ignores it.',

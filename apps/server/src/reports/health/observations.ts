@@ -43,6 +43,7 @@ import { isAwaited } from '../../cluster/membership/awaited-machines';
 import { restoredServerAnnotation } from '../../cluster/membership/protocol';
 import { readClaimFacts } from '../../volumes/unclaimed/read-claim-facts';
 import { type ClaimFacts } from '../../volumes/unclaimed/unclaimed-data';
+import { listMissingVolumes } from './missing-volumes';
 
 /** Why something could not be read. */
 interface Failure {
@@ -95,6 +96,8 @@ export interface ApiObjects {
   readonly nodes: readonly NodeReport[];
   readonly unavailableApis: readonly DeepReadonly<APIService>[];
   readonly volumes: readonly ClusterVolume[];
+  /** The local volumes that their nodes have lost. */
+  readonly missingVolumes?: readonly ClusterVolume[];
   readonly replicatedVolumes?: readonly ReplicatedVolume[];
   readonly pools?: readonly DeepReadonly<VolumePool>[];
   readonly claims?: ClaimFacts;
@@ -179,12 +182,11 @@ async function readServer(directory: ServerDirectory, server: ServerAddress, ref
 }
 
 async function readApi(directory: ServerDirectory, servers: readonly ServerAddress[]): Promise<ApiObjects> {
-  const [{ nodeList, claims }, apiList, volumes, replicatedVolumes, pools, malformed, certificates] =
+  const [{ nodeList, claims, volumes, missingVolumes }, apiList, replicatedVolumes, pools, malformed, certificates] =
     await asAdministrator({ dataDir: directory.root, connections: PARALLEL_READS }, (client) =>
       Promise.all([
-        readNodesAndClaims(client),
+        readNodesAndVolumes(client, directory),
         client.list(resources.apiServices),
-        listClusterVolumes({ directory }),
         listReplicatedVolumes(client),
         listPools(client),
         listMalformedObjects(client),
@@ -226,12 +228,21 @@ async function readApi(directory: ServerDirectory, servers: readonly ServerAddre
     nodes,
     unavailableApis,
     volumes,
+    missingVolumes,
     replicatedVolumes,
     pools,
     malformed,
     claims,
     certificates: certificates?.items,
   };
+}
+
+async function readNodesAndVolumes(client: ObjectClient, directory: ServerDirectory) {
+  const [{ nodeList, claims }, volumes] = await Promise.all([
+    readNodesAndClaims(client),
+    listClusterVolumes({ directory }),
+  ]);
+  return { nodeList, claims, volumes, missingVolumes: await listMissingVolumes(client, volumes, claims) };
 }
 
 async function readNodesAndClaims(client: ObjectClient) {

@@ -88,7 +88,7 @@ it.each<[string, Partial<Observations>, string[]]>([
 });
 
 it('does not advise a server that has stood down to remove another one', () => {
-  const causes = [createProblem('server-stood-down', machineRef('a'), { machine: 'a' })];
+  const causes = [createProblem('server-stood-down', machineRef('a'), { time: '', recoveredOn: 'c' })];
   const stoodDown = server('a', { sections: { membership: { lines: [], problems: [], causes } } });
   const { commands } = find({ servers: [stoodDown, down('b')] });
   expect(commands).toContain('b: systemctl restart nestor-server');

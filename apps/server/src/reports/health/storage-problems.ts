@@ -40,6 +40,7 @@ export function findStorageProblems(facts: ClusterFacts, api: ApiObjects): Findi
     .flatMap((pool) => findPoolProblems(facts, pool));
   return [
     ...findStrandedVolumes(facts, api).filter(({ problem }) => !awaited.includes(problem.object.name)),
+    ...findMissingVolumes(facts, api),
     ...ofMalformed,
     ...ofVolumes,
     ...ofPools,
@@ -62,6 +63,13 @@ function findStrandedVolumes(facts: ClusterFacts, { nodes, volumes }: ApiObjects
     };
     const problem = createProblem('volumes-stranded', machineRef(machine), params, { affected: claims.map(claimRef) });
     return { key: `nodes/${machine}/volumes`, problem };
+  });
+}
+
+function findMissingVolumes(facts: ClusterFacts, { missingVolumes = [] }: ApiObjects): Finding[] {
+  return missingVolumes.map(({ name, node: machine, claim = '' }) => {
+    const params = { machine, restoredClaim: claim, backup: facts.findLastBackup([claim]) };
+    return { key: `volumes/${name}/missing`, problem: createProblem('local-volume-missing', claimRef(claim), params) };
   });
 }
 

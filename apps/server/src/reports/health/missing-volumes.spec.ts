@@ -1,0 +1,17 @@
+import { type ObjectClient } from '#client';
+import { listMissingVolumes } from './missing-volumes';
+
+const volume = { name: 'pvc-1', node: 'a', claim: 'shop/data', path: '', isBound: true };
+const failure = { metadata: { namespace: 'shop' }, message: 'the directory /x of volume pvc-1 is missing: restore it' };
+const facts = { readyNodes: ['a'], localRecords: { a: {} } };
+
+it.each([
+  ['that a pod cannot mount', [failure], facts, [volume]],
+  ['that no pod has used yet', [], facts, []],
+  ['that has been mounted since the failure', [failure], { ...facts, localRecords: { a: { 'pvc-1': {} } } }, []],
+  ['on a node that is down', [failure], { ...facts, readyNodes: [] }, []],
+  ['that only another namespace reports', [{ ...failure, metadata: { namespace: 'blog' } }], facts, []],
+])('judges a local volume %s', async (_, items, known, expected) => {
+  const client = { list: () => Promise.resolve({ items }) } as unknown as ObjectClient;
+  expect(await listMissingVolumes(client, [volume], known)).toEqual(expected);
+});

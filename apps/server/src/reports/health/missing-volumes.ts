@@ -1,0 +1,29 @@
+import { resources } from '#api';
+import { type ObjectClient } from '#client';
+import { type ClusterVolume } from '#servers-api/operations';
+import { missingVolumeMark } from '#volumes';
+import { type ClaimFacts } from '../../volumes/unclaimed/unclaimed-data';
+
+/**
+ * Lists the local volumes whose node has lost them, as after a machine was reinstalled and has joined under its old name.
+ * The node has no record of such a volume. A new volume has none either, so only those count that a pod has failed to mount.
+ */
+export async function listMissingVolumes(
+  client: ObjectClient,
+  volumes: readonly ClusterVolume[],
+  { readyNodes, localRecords }: Pick<ClaimFacts, 'readyNodes' | 'localRecords'>,
+): Promise<ClusterVolume[]> {
+  const unrecorded = volumes.filter(
+    ({ name, node, isBound, isReplicated }) =>
+      isBound && !isReplicated && readyNodes.includes(node) && !Object.hasOwn(localRecords[node] ?? {}, name),
+  );
+  if (unrecorded.length === 0) return [];
+  const { items } = await client.list(resources.events, { fieldSelector: 'reason=FailedMount' });
+  // A team can create events only in its own namespaces, so it cannot report the volume of another team.
+  return unrecorded.filter(({ name, claim }) =>
+    items.some(
+      ({ metadata, message }) =>
+        claim?.startsWith(`${metadata?.namespace}/`) && message?.includes(missingVolumeMark(name)),
+    ),
+  );
+}
