@@ -1,7 +1,7 @@
 /** @needs root nats postgres alone */
 import { availableParallelism } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
-import { type ClusterStatus } from '../../../apps/server';
+import { serverPorts } from '#cluster';
 import { eventually } from '../../tools/eventually';
 import { isLong, lengthFactor } from '../../tools/run-settings';
 import { ServersLab, START_MS } from '../servers-lab';
@@ -75,14 +75,15 @@ describe('an application on three servers', () => {
     });
 
     it('loses no request without a majority of the store', async () => {
-      const { servers } = JSON.parse(await lab.sh(holder, 'nestor status --output json')) as ClusterStatus;
-      const pid = (host: string): number | undefined =>
-        servers
-          .flatMap((server) => (server.name === host && 'processes' in server ? server.processes : []))
-          .find(({ name }) => name === 'store')?.pid;
-      const signal = (name: string) => () =>
-        Promise.all(others.map((host) => lab.sh(host, `kill -${name} ${pid(host)}`)));
-      await expectNoFailure('no majority', signal('STOP'), signal('CONT'));
+      // Stopping the two members would not last, because their supervisors replace a process that hangs.
+      const ports = `{ ${serverPorts.store}, ${serverPorts.storePeers} }`;
+      const chain = `chain cut { type filter hook input priority -10; tcp dport ${ports} drop; tcp sport ${serverPorts.storePeers} drop; }`;
+      const onOthers = (command: string) => () => Promise.all(others.map((host) => lab.must(host, command)));
+      await expectNoFailure(
+        'no majority',
+        onOthers(`nft 'table inet fault { ${chain}; }'`),
+        onOthers('nft delete table inet fault'),
+      );
     });
 
     it('avoids the pods of two lost machines', async () => {
