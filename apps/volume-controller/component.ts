@@ -15,11 +15,15 @@ export const component = electedComponent({
   ],
   readsAs: users.informers,
   roles: [
-    // It creates the StorageClass `local-path`, and asks node agents by annotations to remove directories.
+    // It creates the StorageClass `local-path`, marks the volumes that have data, and asks node agents by annotations to remove directories.
     {
       name: 'nestor:local-path-provisioner',
       user: users.controller('local-path-provisioner'),
-      rules: [rule(`${read} patch`, 'core', 'nodes'), rule('create', 'storage.k8s.io', 'storageclasses')],
+      rules: [
+        rule(`${read} patch`, 'core', 'nodes'),
+        rule('patch', 'core', 'persistentvolumes'),
+        rule('create', 'storage.k8s.io', 'storageclasses'),
+      ],
     },
     // For a failover it reads the heartbeat of a node, and deletes pods there.
     {

@@ -8,6 +8,8 @@ export const localPath = {
   removal: 'remove.local-path.nestor.dev/',
   /** Annotation of a Node: its `LocalRecords`, as JSON. */
   records: 'nestor.dev/local-path-records',
+  /** Annotation of a PersistentVolume: its node has reported data. A node that later lacks the directory must not create an empty one. */
+  used: 'nestor.dev/local-path-used',
   /** Condition of a claim that takes too much of its node's disk. The reason is a `ClaimDiskState`. */
   condition: 'nestor.dev/DiskUsage',
   /** The volume stays until its directory is removed, also if a user deletes it. */

@@ -29,13 +29,16 @@ describe('volumes of the class local-path', () => {
   afterEach(() => fs.rm(root, { recursive: true }));
 
   /** Sets up the pod `uid` with the volume `pvc-1`, whose path is in `directory`, on a node whose files are in `nodeDirectory`. */
-  function startAgent(nodeDirectory = root, claimUid = 'u1') {
+  function startAgent(nodeDirectory = root, claimUid = 'u1', annotations = {}) {
     const { client, clock } = cluster;
     cluster.add(
       {
         apiVersion: 'v1',
         kind: 'PersistentVolume',
-        metadata: { name: 'pvc-1', annotations: { 'pv.kubernetes.io/provisioned-by': 'nestor.dev/local-path' } },
+        metadata: {
+          name: 'pvc-1',
+          annotations: { 'pv.kubernetes.io/provisioned-by': 'nestor.dev/local-path', ...annotations },
+        },
         spec: { local: { path: host }, claimRef: { namespace: 'default', name: 'data', uid: claimUid } },
       } as never,
       {
@@ -94,6 +97,13 @@ describe('volumes of the class local-path', () => {
     for (const name of names) await fs.cp(path.join(root, name), path.join(root, 'new', name), { recursive: true });
     if (isMoved) await fs.rm(directory, { recursive: true });
     expect(await startAgent(path.join(root, 'new'))('b')).toBe(path.join(root, 'new/local-volumes/pvc-1'));
+  });
+
+  it('does not create a used volume on a machine that was reinstalled', async () => {
+    const setUp = startAgent(root, 'u1', { 'nestor.dev/local-path-used': 'true' });
+    await expect(setUp('a')).rejects.toThrow('of volume pvc-1 is missing');
+    await fs.mkdir(host, { recursive: true });
+    expect(await setUp('b')).toBe(host);
   });
 
   it('does not create a volume of another data directory', async () => {

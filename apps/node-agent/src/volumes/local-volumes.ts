@@ -26,7 +26,7 @@ const updates = new Semaphore(1);
  */
 export async function locateLocalVolume(
   nodeDirectory: string,
-  volume: { readonly name: string; readonly path: string; readonly size?: string; readonly isInUse: boolean },
+  volume: { readonly name: string; readonly path: string; readonly size?: string; readonly wasUsed: boolean },
   claim: ClaimIdentity,
 ): Promise<string> {
   const own = path.resolve(nodeDirectory, volumesFolder, volume.name);
@@ -37,7 +37,7 @@ export async function locateLocalVolume(
   const recorded = record?.path === volume.path ? record.location : undefined;
   const directory = path.resolve(nodeDirectory, recorded ?? ((await exists(volume.path)) ? volume.path : own));
   if (!(await exists(directory))) {
-    if (recorded !== undefined || volume.isInUse || volume.path !== own) {
+    if (recorded !== undefined || volume.wasUsed || volume.path !== own) {
       throw new Error(
         `the directory ${directory} ${missingVolumeMark(volume.name)}: restore it, or create it to start with an empty volume`,
       );

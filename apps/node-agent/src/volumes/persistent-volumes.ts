@@ -109,7 +109,8 @@ async function mountVolume(
     throw new Error(`the volume type of persistent volume ${name} is not supported by this node`);
   const isProvisioned = metadata?.annotations?.[volumeAnnotations.provisionedBy] === localPath.provisioner;
   const nodeDirectory = path.join(context.podDirectory, '../..');
-  const use = { name, path: local.path, size: spec?.capacity?.storage, isInUse: hasStarted(context.pod) };
+  const wasUsed = hasStarted(context.pod) || metadata?.annotations?.[localPath.used] !== undefined;
+  const use = { name, path: local.path, size: spec?.capacity?.storage, wasUsed };
   const directory = isProvisioned ? await locateLocalVolume(nodeDirectory, use, claimIdentity(claim)) : local.path;
   const check = (): Promise<MountedVolume> => checkHostPath({ path: directory, type: 'Directory' }, services.hostRoot);
   const mounted = await check();

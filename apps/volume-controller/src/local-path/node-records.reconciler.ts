@@ -11,12 +11,12 @@ import {
   type ReconcileResult,
   type Watches,
 } from '#controller';
-import { type Clock, keyOf, objectKey, type Stored } from '#machinery';
+import { type Clock, ignoring, keyOf, objectKey, type Stored } from '#machinery';
 import { isReachableFrom, localPath, reportedRecords, requestAnnotation } from '#volumes';
 import { type VolumeControllerConfig } from '../config';
 import { formerClaimOf, isLocalVolume } from './local-volume';
 
-/** Compares the volumes that a node reports with the store. It tells the node which claims are gone, and which retained data has expired. */
+/** Compares the volumes that a node reports with the store. It tells the node which claims are gone, and which retained data has expired, and marks the volumes that have data. */
 @Reconciler({
   for: resources.nodes,
   name: 'local_volume_records',
@@ -55,8 +55,23 @@ export class NodeRecordsReconciler implements Reconciler<Node> {
       const metadata = { annotations: Object.fromEntries(requests) };
       await this.client.patch(resources.nodes, objectKey(node), 'merge', { metadata });
     }
+    await this.markUsedVolumes(node);
     // Timers overflow after 24 days.
     if (nextMs < Infinity) return { requeueAfterMs: Math.min(nextMs, 3_600_000) };
+  }
+
+  /** The mark outlasts the node's own records, which are lost if its machine is reinstalled. */
+  private async markUsedVolumes(node: Stored<Node>): Promise<void> {
+    for (const name of Object.keys(reportedRecords(node))) {
+      const volume = this.volumes.get('', name);
+      if (volume === undefined || !isLocalVolume(volume) || !isReachableFrom(volume, node)) continue;
+      if (volume.metadata.annotations?.[localPath.used] !== undefined) continue;
+      const metadata = { annotations: { [localPath.used]: 'true' } };
+      await ignoring(
+        this.client.patch(resources.persistentVolumes, objectKey(volume), 'merge', { metadata }),
+        'NotFound',
+      );
+    }
   }
 }
 
