@@ -81,9 +81,9 @@ describe('the advice of three servers', () => {
       `systemctl stop nestor-server; rm -r ${node}/local-volumes ${node}/volume-records; systemctl start nestor-server`,
     );
     await eventually(startPod, limitMs);
-    const before = (): Promise<string> => sh('kubectl delete pod notes');
-    await expectAdviceWorks(root, 'local-volume-missing', 'restore-claim', { limitMs, before });
+    await expectAdviceWorks(root, 'local-volume-missing', 'fill-node-volumes', { limitMs });
     expect(await sh(`cat ${node}/local-volumes/*/note`)).toBe(note);
+    await sh('kubectl wait pod/notes --for condition=Ready --timeout 120s; kubectl delete pod notes --grace-period 1');
     await root.expectNoProblems();
   });
 

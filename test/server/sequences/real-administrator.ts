@@ -16,6 +16,7 @@ const plainSteps: readonly StepId[] = [
   'recover-cluster',
   'recover-from-backup',
   'remove-server',
+  'fill-node-volumes',
   'delete-node',
   'promote-standby',
   'roll-back-volume',

@@ -321,7 +321,7 @@ export const chineseClusterProblems = {
   'local-volume-missing': {
     summary: '该申领的本地卷已不在 {machine} 上，因此其 Pod 无法启动。',
     nextStep:
-      '如果该机器已重装或曾退出集群，其上的数据已丢失；否则请检查该卷所在的磁盘是否已挂载。恢复之前请先停止其 Pod。',
+      '如果该机器已重装或曾退出集群，其上的数据已丢失；否则请检查该卷所在的磁盘是否已挂载。恢复之后，这些 Pod 会自行启动。',
   },
   'volume-object-malformed': {
     summary: '该 {kind} 格式错误，Nestor 会忽略它。',

@@ -45,6 +45,7 @@ export const chineseSteps: Catalogue['steps'] = {
   'restore-claim': '如果所有副本都已丢失，从备份恢复该申领',
   'repeat-restore': '完成恢复',
   'take-over-machines': '如果它们不会加入，将其卷和 Pod 迁移到 {holder}',
+  'fill-node-volumes': '从含有这些卷的备份中补回 {machine} 缺失的卷',
   'restore-node-volumes': '从备份将这些卷恢复到 {targetNode}',
   'list-volumes': '查看所有卷的副本',
   'promote-standby': '使用 {standby} 上的副本继续运行（不含之后的写入）',

@@ -410,8 +410,8 @@ export const englishClusterProblems = {
   'local-volume-missing': {
     summary: "The claim's local volume is no longer on {machine}, so its pods cannot start.",
     nextStep:
-      "If the machine was reinstalled or has left the cluster, the data is gone from it. Otherwise check that the volume's disk is mounted. Stop the pods before you restore the claim.",
-    steps: ['restore-claim'],
+      "If the machine was reinstalled or has left the cluster, the data is gone from it. Otherwise check that the volume's disk is mounted. After a restore, the pods start by themselves.",
+    steps: ['fill-node-volumes'],
   },
   'volume-object-malformed': {
     summary: 'The {kind} is malformed, and Nestor ignores it.',

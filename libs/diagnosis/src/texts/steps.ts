@@ -296,6 +296,12 @@ export const stepDefinitions = {
     runsOn: 'api',
     needs: { verb: 'create', group: 'servers.nestor.dev', resource: 'backups', subresource: 'restore' },
   },
+  'fill-node-volumes': {
+    purpose: 'Fill the missing volumes of {machine} from a backup that has them',
+    command: 'nestor server backup restore {backup} --node {machine}',
+    runsOn: 'api',
+    needs: { verb: 'create', group: 'servers.nestor.dev', resource: 'backups', subresource: 'restore' },
+  },
   'restore-node-volumes': {
     purpose: 'Restore the volumes onto {targetNode} from a backup',
     command: 'nestor server backup restore {backup} --node {machine} --to-node {targetNode} --overwrite',

@@ -68,7 +68,7 @@ function findStrandedVolumes(facts: ClusterFacts, { nodes, volumes }: ApiObjects
 
 function findMissingVolumes(facts: ClusterFacts, { missingVolumes = [] }: ApiObjects): Finding[] {
   return missingVolumes.map(({ name, node: machine, claim = '' }) => {
-    const params = { machine, restoredClaim: claim, backup: facts.findLastBackup([claim]) };
+    const params = { machine, backup: facts.findLastBackup([claim]) };
     return { key: `volumes/${name}/missing`, problem: createProblem('local-volume-missing', claimRef(claim), params) };
   });
 }
