@@ -15,7 +15,7 @@ export const component = electedComponent({
   ],
   readsAs: users.informers,
   roles: [
-    // It creates the StorageClass `local-path`, marks the volumes that have data, and asks node agents by annotations to remove directories.
+    // It creates the StorageClass `local-path`, annotates PersistentVolumes that a pod has used, and asks node agents by annotations to remove directories.
     {
       name: 'nestor:local-path-provisioner',
       user: users.controller('local-path-provisioner'),

@@ -62,7 +62,7 @@ export function failureOf({ code, details }: ServiceError): Failure {
       if (/larger than max/.test(details))
         return { ...final('request-too-large'), error: storeErrors.requestTooLarge() };
   }
-  // grpc-js appends this label even if it has no note.
+  // grpc-js ends connection errors with "Resolution note: ", even if no note follows.
   const message = details.replace(/ Resolution note: $/, '') || `gRPC status ${status[code]}`;
   return {
     error: new StoreError('unavailable', message),

@@ -75,7 +75,7 @@ describe('an application on three servers', () => {
     });
 
     it('loses no request without a majority of the store', async () => {
-      // Stopping the two members would not last, because their supervisors replace a process that hangs.
+      // Block the ports of two store members. SIGSTOP would not keep them down, because a server restarts a store that hangs.
       const ports = `{ ${serverPorts.store}, ${serverPorts.storePeers} }`;
       const chain = `chain cut { type filter hook input priority -10; tcp dport ${ports} drop; tcp sport ${serverPorts.storePeers} drop; }`;
       const onOthers = (command: string) => () => Promise.all(others.map((host) => lab.must(host, command)));

@@ -16,7 +16,10 @@ import { isReachableFrom, localPath, reportedRecords, requestAnnotation } from '
 import { type VolumeControllerConfig } from '../config';
 import { formerClaimOf, isLocalVolume } from './local-volume';
 
-/** Compares the volumes that a node reports with the store. It tells the node which claims are gone, and which retained data has expired, and marks the volumes that have data. */
+/**
+ * Reconciles the local volumes that a Node lists in its annotation with the PersistentVolumes. It tells the node agent which PVCs were
+ * deleted and which retained data has expired, and sets the annotation `localPath.used` on each listed PersistentVolume.
+ */
 @Reconciler({
   for: resources.nodes,
   name: 'local_volume_records',
@@ -60,7 +63,7 @@ export class NodeRecordsReconciler implements Reconciler<Node> {
     if (nextMs < Infinity) return { requeueAfterMs: Math.min(nextMs, 3_600_000) };
   }
 
-  /** The mark outlasts the node's own records, which are lost if its machine is reinstalled. */
+  /** Records the use on the PersistentVolume, because the node's own record is on its disk, and is lost if the machine is reinstalled. */
   private async markUsedVolumes(node: Stored<Node>): Promise<void> {
     for (const name of Object.keys(reportedRecords(node))) {
       const volume = this.volumes.get('', name);
