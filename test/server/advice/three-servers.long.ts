@@ -69,18 +69,15 @@ describe('the advice of three servers', () => {
     await root.expectNoProblems();
   });
 
+  // No pod has mounted this volume since an earlier test restored it from a backup.
   it('restores a local volume that its server has lost, as in a reinstallation', async () => {
     const node = '/var/lib/nestor/nodes/host1';
     const note = await sh(`cat ${node}/local-volumes/*/note`);
-    const startPod = (): Promise<string> =>
-      sh('sed s/host2/host1/ test/server/recovery/notes.yaml | kubectl apply -f -');
-    await startPod();
-    await sh('kubectl wait pod/notes --for condition=Ready --timeout 120s; kubectl delete pod notes --grace-period 1');
     await eventually(() => sh('nestor server backup'), limitMs);
     await sh(
       `systemctl stop nestor-server; rm -r ${node}/local-volumes ${node}/volume-records; systemctl start nestor-server`,
     );
-    await eventually(startPod, limitMs);
+    await eventually(() => sh('sed s/host2/host1/ test/server/recovery/notes.yaml | kubectl apply -f -'), limitMs);
     await expectAdviceWorks(root, 'local-volume-missing', 'fill-node-volumes', { limitMs });
     expect(await sh(`cat ${node}/local-volumes/*/note`)).toBe(note);
     await sh('kubectl wait pod/notes --for condition=Ready --timeout 120s; kubectl delete pod notes --grace-period 1');
