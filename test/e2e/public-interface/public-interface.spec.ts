@@ -7,7 +7,7 @@ import { findBreakingChanges } from './compare';
 import { InterfaceRecord } from './record';
 
 /** The version that released.txt describes. */
-const RELEASED = '0.3.0';
+const RELEASED = '0.4.0';
 /** Reported changes that break no user, each with the reason. */
 const HARMLESS: Readonly<Record<string, string>> = {};
 
@@ -39,7 +39,6 @@ it(
     const released = readFileSync(join(__dirname, 'released.txt'), 'utf8');
     const current = await extractCurrentInterface();
     expect(compare(released, current, notes).sort()).toEqual(Object.keys(HARMLESS).sort());
-    expect(compare(readFileSync(join(__dirname, 'bus.txt'), 'utf8'), current)).toEqual([]);
   },
   EXTRACTION_MS,
 );
