@@ -90,8 +90,8 @@ it('has all code that is loaded from outside the bundle, and the Perl and the pa
   expect(output).toMatch(/ pg .* typeorm .* yaml/);
 });
 
-it('compiles the bundle at the first command, and not again', async () => {
-  expect(await run(at('nestor/nestor'), ['version'])).toMatch(/^nestor [^\n]*\n$/);
+it('compiles the bundle silently at the first command, and not again', async () => {
+  expect(await run('sh', ['-c', 'nestor/nestor version 2>&1'])).toMatch(/^nestor [^\n]*\n$/);
   const isRejected = await inArchivedNode(`
     const bundle = new (require('./nestor/dist/libs/process/bundle').Bundle)();
     console.log(bundle.compile(bundle.contents.parts[0]).cachedDataRejected);`);

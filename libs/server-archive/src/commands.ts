@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process';
+import { spawnSync, type SpawnSyncOptions } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -31,8 +31,10 @@ export function compileInstallation(): void {
     );
   }
   const program = join(packageRoot, 'dist/libs/process/bundle/compile.js');
-  // Its standard output comes from the commands that it runs to warm up.
-  const { status, signal, error } = spawnSync(process.execPath, [program], { stdio: ['ignore', 'ignore', 'inherit'] });
+  // It runs commands against a simulated cluster to warm up. Their output and warnings do not concern the user's cluster.
+  const options = { stdio: ['ignore', 'ignore', 'pipe'], encoding: 'utf8' } satisfies SpawnSyncOptions;
+  const { status, signal, error, stderr } = spawnSync(process.execPath, [program], options);
+  if (stderr) process.stderr.write(stderr.replaceAll(/^Warning: .*\n/gm, ''));
   if (status === 0) return;
   const reason = error?.message ?? signal ?? `exit code ${status}`;
   throw new UserError(`cannot compile the bundle (${reason}). Nestor works without that, but starts more slowly`);
