@@ -127,6 +127,26 @@ describe('whose data a claim gets', () => {
     });
   });
 
+  it.each([
+    [{ node: 'host1' }, expect.stringContaining('no data of its volume pvc-db; nestor server backup list')],
+    [{ claim: db, as: db }, expect.stringContaining('no data of its volume pvc-db; nestor server backup list')],
+    [{ namespace: 'shop', as: 'shop' }, undefined],
+  ])(
+    'fails for an existing claim without data in the backup only if that data was asked for: %j',
+    async (part, problem) => {
+      const objects = [shop, ...boundPair(db, 'pvc-db')];
+      const client = clientOf(new FakeCluster().add(...objects));
+      const contents = {
+        ...backupOf(...objects),
+        volumes: [{ name: 'pvc-db', node: 'host1', tree: 'pvc-db', bytes: undefined }],
+      };
+      const steps = await planObjects(client, contents, part, false);
+      const step = steps.find(({ manifest }) => manifest.kind === 'PersistentVolumeClaim')!;
+      const planned = await new ClaimRestorer(client, {} as never, contents, []).plan(step, part, undefined);
+      expect([planned.action, planned.problem]).toEqual(['keep', problem]);
+    },
+  );
+
   it("leaves claims that only name one of a machine's volumes out of its restore", async () => {
     const objects = [shop, blog, ...boundPair(db, 'pvc-db'), naming(post, 'Pending')];
     const { summary } = await plan(new FakeCluster().add(...objects), objects, { node: 'host1' }, true);

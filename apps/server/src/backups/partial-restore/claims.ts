@@ -75,7 +75,7 @@ export class ClaimRestorer {
     if (step.action === 'skip') return step;
     const savedName = savedVolumeOf(this.contents, step.saved.object)?.metadata?.name;
     const volume = this.contents.volumes.find(({ name }) => name === savedName);
-    if (volume?.bytes === undefined) return this.planWithoutData(step);
+    if (volume?.bytes === undefined) return this.planWithoutData(step, part);
     const current = await readBoundVolume(this.client, step.existing);
     if ('node' in part && !(await this.hasSameOwner(step, volume, current)))
       return { ...step, action: 'skip', note: 'its namespace has been created anew since; --claim restores it' };
@@ -153,7 +153,7 @@ export class ClaimRestorer {
   }
 
   /** The claim keeps its `volumeName`, so it gets no volume that its author could not get. */
-  private planWithoutData(step: Step): Step {
+  private planWithoutData(step: Step, part: Part): Step {
     const claim: PersistentVolumeClaim = step.saved.object;
     const name = claim.spec?.volumeName;
     const named = name ? findSaved(this.contents, 'core/persistentvolumes', '', name) : undefined;
@@ -162,7 +162,13 @@ export class ClaimRestorer {
       return { ...step, action, note: `no data, because it was not bound to the volume ${name} that it names` };
     const problem = name && `the backup has no data of its volume ${name}`;
     if (action === 'create') return { ...step, problem: problem && `${problem}, so the claim waits for that volume` };
-    return step.action === 'replace' ? { ...step, action, problem } : { ...step, note: problem };
+    // `--claim` and `--node` ask for the data itself, so they fail without it, also if the claim exists.
+    if (step.action !== 'replace' && 'namespace' in part) return { ...step, note: problem };
+    return {
+      ...step,
+      action,
+      problem: problem && `${problem}; nestor server backup list shows which backups are complete`,
+    };
   }
 
   /**

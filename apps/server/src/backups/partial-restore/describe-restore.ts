@@ -19,7 +19,7 @@ export function describeRestore(
   const lines = [alignColumns(steps.map((step) => [step.action, describeObject(step), step.note ?? '']))];
   if (toNode !== undefined && !steps.some(({ transfer }) => transfer))
     lines.unshift('--to-node has no effect, because no data of a volume is restored.');
-  if (!overwrite && steps.some(({ action }) => action === 'keep'))
+  if (!overwrite && steps.some(({ action, problem }) => action === 'keep' && problem === undefined))
     lines.push('Objects that exist are kept. --overwrite replaces them.');
   for (const claim of omitted) {
     const { namespace, name } = parseKey(claim);

@@ -34,6 +34,7 @@ async function removeMember(
   if (claims.length > 0) {
     const step = `Their pods wait until you delete the claims, or run nestor server backup restore <backup> --node ${member.name} --to-node <machine> --overwrite`;
     say(`It had the local volumes of ${claims.join(', ')}. ${step}.`);
+    say(`If a reinstalled machine joins as ${member.name} first, leave out --to-node and --overwrite.`);
   }
   for (const claim of toPromote)
     say(`It was the primary of ${claim}. To continue from a standby, run nestor volume promote ${claim}.`);
