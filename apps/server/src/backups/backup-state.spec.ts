@@ -107,6 +107,16 @@ it.each([
 });
 
 it.each([
+  ['from a backup', { isFromBackup: true, time: new Date(11 * hour).toISOString() }, 'last backup: unknown'],
+  ['from a backup, and a later backup', { isFromBackup: true, time: new Date(9 * hour).toISOString() }, ', /x '],
+  ["from the server's own store", { time: new Date(11 * hour).toISOString() }, ', /x '],
+])('names the last backup only if it is known, after a recovery %s', async (_, recovery, expected) => {
+  const server = { cluster: { name: 'c' }, self: { recoveries: [recovery] }, config: { options: {} } };
+  const state = await readState(storeWith({ backups: { last } }) as never, server as never);
+  expect(describeState(state, undefined, false, 12 * hour).lines[0]).toContain(expected);
+});
+
+it.each([
   ['an intact repository', { location: 'restic:/a' }, undefined],
   ['a damaged repository', { location: 'restic:/a', damage: 'a pack is missing' }, 'restic:/a'],
   [

@@ -24,6 +24,8 @@ import { type ReadCycle } from './restic/read-cycle';
 /** What all servers know about backups. Written under the lock of backups. */
 export interface BackupState {
   readonly last?: BackupSummary;
+  /** Not stored. A recovery has replaced the store with that of a backup, so this record lacks that backup and all later ones. */
+  readonly mayLackBackups?: boolean;
   /** Whether `last` has gone to a `backupLocation` on the disk of its server's data directory. */
   readonly isOnOwnDisk?: boolean;
   /** A later backup that has not succeeded. It has no `error` while it runs, or if its process was killed. */
@@ -98,7 +100,12 @@ export async function readState(store: KeyValueStore, server: LocalServer): Prom
   const { backupLocation } = server.config.options;
   const report = isResticLocation(backupLocation ?? '') ? await readDamageReport(store, server) : undefined;
   const repository = stateAt(backupLocation, withReport(state.repository, report));
-  return isFromBefore ? { last: state.last, isOnOwnDisk: state.isOnOwnDisk, repository } : { ...state, repository };
+  const valid = isFromBefore ? { last: state.last, isOnOwnDisk: state.isOnOwnDisk } : state;
+  const lastAt = state.last === undefined ? 0 : Date.parse(state.last.createdAt);
+  const mayLackBackups = server.self.recoveries?.some(
+    ({ isFromBackup, time }) => isFromBackup && Date.parse(time) > lastAt,
+  );
+  return { ...valid, repository, ...(mayLackBackups && { mayLackBackups }) };
 }
 
 function withReport(
@@ -194,7 +201,7 @@ export function describeState(
 ): ModuleStatus {
   const { last, attempt, repository } = state;
   const subject = clusterRef('backups');
-  const lines = last === undefined ? ['last backup: none'] : describeLastBackup(last);
+  const lines = describeLastBackup(state);
   const { predecessor, uncopied } = repository ?? {};
   if (predecessor !== undefined)
     lines.push(
@@ -250,7 +257,9 @@ function isRecentAndComplete(last: BackupSummary | undefined, now: number): bool
   return last !== undefined && backupState(last) === 'verified' && now - Date.parse(last.createdAt) < DAY_MS;
 }
 
-function describeLastBackup(last: BackupSummary): string[] {
+function describeLastBackup({ last, mayLackBackups }: BackupState): string[] {
+  if (mayLackBackups) return ['last backup: unknown since the recovery; nestor server backup list shows the backups'];
+  if (last === undefined) return ['last backup: none'];
   return [
     `last backup: ${formatTime(Date.parse(last.createdAt))}, ${last.url} (by ${last.server}), ${backupState(last)}`,
     ...describeGaps(last).map((gap) => `the last backup ${gap}`),

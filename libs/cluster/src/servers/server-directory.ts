@@ -64,6 +64,8 @@ export interface Recovery {
   readonly dropped: readonly ServerAddress[];
   /** Nestor's version at that time. Absent before 0.3.0, when replicated volumes did not yet take part in recoveries. */
   readonly version?: string;
+  /** The store came from a backup, with `nestor server recover --from-backup`. Absent before 0.4.0. */
+  readonly isFromBackup?: boolean;
 }
 
 export const defaultServerRoot = '/var/lib/nestor';

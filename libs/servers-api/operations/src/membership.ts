@@ -80,6 +80,7 @@ const lineage = body<Lineage>((z) => {
     // A dropped store member may never have started, and so may have no valid name. That must not keep a server from standing down.
     dropped: z.array(z.object({ name: z.string(), address: z.string() })),
     version: z.optional(z.string()),
+    isFromBackup: z.optional(z.boolean()),
   });
   return z.object({
     cluster: z.string(),

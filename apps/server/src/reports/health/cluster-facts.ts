@@ -45,7 +45,9 @@ export class ClusterFacts {
 
   /** The URL of the cluster's last backup, or a placeholder if that is unknown, on the disk of a silent server, or lacks one of the claims. */
   findLastBackup(claims: readonly string[]): string {
-    const { last } = this.reports.map((report) => readBackups(report, 'backup')).find((state) => state.last) ?? {};
+    const states = this.reports.map((report) => readBackups(report, 'backup'));
+    if (states.some(({ mayLackBackups }) => mayLackBackups)) return '<backup>';
+    const { last } = states.find((state) => state.last) ?? {};
     const isReachable = last !== undefined && (last.url.includes('://') || this.findReport(last.server) !== undefined);
     const isLacking = claims.some((claim) => last?.missingVolumes.some((text) => text.startsWith(`${claim} on `)));
     return isReachable && !isLacking ? last.url : '<backup>';

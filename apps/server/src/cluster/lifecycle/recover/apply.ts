@@ -12,6 +12,7 @@ import { installStagedStore, replacedStore, stagedStore } from '../../../machine
 import { createRecovery, maintainServer, whileStopped } from '../setup/maintenance';
 import { collectRecover, readSavedStore, type RecoverOptions } from './collect';
 import { planRecover, type RecoverFacts, type RecoverPlan } from './plan';
+import { adviseRejoinOrder } from './volumes';
 
 const advice = `It is the only server.
 
@@ -27,6 +28,7 @@ export function recoverCluster(dialog: Dialog, options: RecoverOptions): Promise
     const savedStore = fromBackup === undefined || dryRun ? undefined : join(directory.restore, storeEntry);
     let savedAt: string | undefined;
     let hasUnpacked = false;
+    let rejoinOrder: string[] = [];
     const collect = async (): Promise<RecoverFacts> => {
       const facts = await collectRecover(local, options);
       // Reading a backup can take hours, so it happens once, and only if nothing else refuses the recovery.
@@ -41,11 +43,13 @@ export function recoverCluster(dialog: Dialog, options: RecoverOptions): Promise
       await runPlan(dialog, options, {
         collect,
         plan: planRecover,
-        apply: async (plan) => {
-          if (plan.kind === 'recover') await whileStopped(local, () => replaceStore(dialog, local, plan, savedStore));
+        apply: async (plan, facts) => {
+          if (plan.kind !== 'recover') return;
+          if (plan.source === 'backup') rejoinOrder = adviseRejoinOrder(facts);
+          await whileStopped(local, () => replaceStore(dialog, local, plan, savedStore));
         },
       });
-      return { advice };
+      return { advice: [advice, ...rejoinOrder].join('\n\n') };
     } finally {
       if (hasUnpacked) await removeDirectory(directory.restore);
     }
@@ -60,7 +64,10 @@ async function replaceStore(
   savedStore?: string,
 ): Promise<void> {
   const { directory, self } = local;
-  const recovery = createRecovery({ name: self.name, address }, dropped);
+  const recovery = {
+    ...createRecovery({ name: self.name, address }, dropped),
+    ...(savedStore !== undefined && { isFromBackup: true }),
+  };
   const { id } = recovery;
   const staged = stagedStore(directory, id);
   const url = peerUrl(address);

@@ -85,6 +85,13 @@ describe('planRecover', () => {
       expect(plan({ ...fromBackup, ...change })).toMatchObject({ reason: 'newer-elsewhere', message });
     });
 
+    it('names the new primary rather than its standby', () => {
+      const standby = { ...beside({ one: { ...moved('a', 'c'), hasLive: false } })[0]!, name: 'b' };
+      const primary = { ...beside({ one: moved('a', 'c') })[0]!, name: 'c' };
+      const refusal = plan({ ...fromBackup, ...change, peers: [standby, primary] });
+      expect(refusal).toMatchObject({ message: expect.stringContaining('--from-backup on c') });
+    });
+
     it('warns of that refusal if it cannot read its own pool', () => {
       const { unknown } = plan({ ...fromBackup, ...change, records: 'a dry run does not mount it' }) as RecoverPlan;
       expect(unknown).toContainEqual(expect.stringMatching(/newer on b\. .* refuses/));
@@ -138,7 +145,7 @@ describe('planRecover', () => {
   it('says what happens to replicated volumes', () => {
     const records = { one: record(), two: record({ primary: 'b', hasLive: false }) };
     const { keeps, loses } = plan({ records }) as RecoverPlan;
-    expect(keeps.join('\n')).toMatch(/volumes one, of which this server is the primary\n.*standby copies of two/);
+    expect(keeps.join('\n')).toMatch(/data of one, of which this server is the primary\n.*standby copies of two/);
     expect(loses.at(-1)).toContain('kept aside in a snapshot');
   });
 });

@@ -2,6 +2,7 @@ import { type ServerAddress, type ServerIdentity } from '#cluster';
 import { type Plan, type Refusal } from '#plans';
 import { compareRecoveries } from '../../membership/lineage';
 import { describePeers, type LogPosition, type OwnStore, type Peer, refuseWithPeers } from '../store-facts';
+import { listRoles } from '../volume-facts';
 import {
   adviseRejoinOrder,
   describeForgottenChoice,
@@ -119,7 +120,7 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
   if (typeof store !== 'string')
     return refuseWithPeers(
       'store-intact',
-      'the store of this server is intact. Run nestor server recover without --from-backup, also to complete an interrupted recovery',
+      'the store of this server is intact. If the other servers are only stopped, start them. If they are lost, or to complete an interrupted recovery, run nestor server recover without --from-backup',
     );
   const intact = peers
     .filter((peer) => peer.store?.isVoter !== false)
@@ -132,11 +133,16 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
     return refuseWithPeers('newer-elsewhere', message, peers);
   }
   const outdated = findOutdatedPrimaries(self.name, facts);
+  // A primary is better than its standby, which lacks the latest writes, and on which the pod would wait.
   const [better] = peers
-    .filter(({ records }) => records !== undefined)
-    .map(({ name }) => ({ name, count: findOutdatedPrimaries(name, facts).length }))
-    .sort((a, b) => a.count - b.count);
-  if (better !== undefined && better.count < outdated.length) {
+    .flatMap(({ name, records }) => (records === undefined ? [] : { name, records }))
+    .map(({ name, records }) => ({
+      name,
+      outdatedCount: findOutdatedPrimaries(name, facts).length,
+      primaryCount: listRoles(records, name).primary.length,
+    }))
+    .sort((a, b) => a.outdatedCount - b.outdatedCount || b.primaryCount - a.primaryCount);
+  if (better !== undefined && better.outdatedCount < outdated.length) {
     const claims = outdated.map(({ claim }) => claim).join(', ');
     const message = `pods would start here on outdated data of ${claims}; run nestor server recover --from-backup on ${better.name} instead, with the same backup`;
     return refuseWithPeers('newer-elsewhere', message);

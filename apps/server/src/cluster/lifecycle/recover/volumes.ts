@@ -80,14 +80,14 @@ export function describeVolumes(facts: DiskFacts): Record<'keeps' | 'loses' | 'u
     if (primary.length > 0 && peer.lineage !== undefined && peer.records === undefined)
       unknown.push(`whether ${peer.name} has newer data of ${primary.join(', ')}: it does not report its volumes`);
   if (primary.length > 0)
-    keeps.push(`the replicated volumes ${primary.join(', ')}, of which this server is the primary`);
+    keeps.push(`the replicated data of ${primary.join(', ')}, of which this server is the primary`);
   if (standby.length > 0)
     keeps.push(
       `the standby copies of ${standby.join(', ')}. Their pods wait until the primary rejoins, or until you promote the standby; nestor status then shows that command`,
     );
   if (primary.length + standby.length > 0 && peers.length > 0) {
     loses.push(
-      'writes to these replicated volumes that only the dropped servers have. If a volume has continued here when they rejoin, ' +
+      'those writes to replicated volumes that only the dropped servers have. If a volume has continued here when they rejoin, ' +
         'those writes are kept aside in a snapshot',
     );
     unknown.push('which replicated volumes only the dropped servers have; nestor volume list shows them afterwards');
