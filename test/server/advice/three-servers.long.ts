@@ -77,7 +77,11 @@ describe('the advice of three servers', () => {
     await sh(
       `systemctl stop nestor-server; rm -r ${node}/local-volumes ${node}/volume-records; systemctl start nestor-server`,
     );
-    await eventually(() => sh('sed s/host2/host1/ test/server/recovery/notes.yaml | kubectl apply -f -'), limitMs);
+    // The status reports the loss before any pod needs the volume.
+    await eventually(async () => {
+      expect(await root.readProblems()).toMatchObject([{ id: 'local-volume-missing' }]);
+    }, limitMs);
+    await sh('sed s/host2/host1/ test/server/recovery/notes.yaml | kubectl apply -f -');
     await expectAdviceWorks(root, 'local-volume-missing', 'fill-node-volumes', { limitMs });
     expect(await sh(`cat ${node}/local-volumes/*/note`)).toBe(note);
     await sh('kubectl wait pod/notes --for condition=Ready --timeout 120s; kubectl delete pod notes --grace-period 1');

@@ -93,7 +93,7 @@ export const chineseClusterProblems = {
   },
   'server-not-rejoined': {
     summary: '该原服务器在集群恢复后尚未重新加入。',
-    nextStep: '请开启该机器。它可以带着自己的卷重新加入。',
+    nextStep: '如果该机器已关机，请先开机。它可以带着自己的卷重新加入。',
   },
   'server-removed': {
     summary: '该服务器已被移出集群，并已停止其进程。',
@@ -316,12 +316,13 @@ export const chineseClusterProblems = {
   },
   'volumes-stranded': {
     summary: '该机器不在集群中，但保存着 {claims} 的卷。',
-    nextStep: '相关 Pod 正在等待。如果该机器上仍有这些数据，请以此名称重新加入该机器；否则请恢复这些卷。',
+    nextStep:
+      '相关 Pod 正在等待。如果该机器上仍有这些数据，请以此名称重新加入该机器；否则请恢复这些卷。nestor server backup list 会列出各个备份。',
   },
   'local-volume-missing': {
     summary: '该申领的本地卷已不在 {machine} 上，因此其 Pod 无法启动。',
     nextStep:
-      '如果该机器已重装或曾退出集群，其上的数据已丢失；否则请检查该卷所在的磁盘是否已挂载。恢复之后，这些 Pod 会自行启动。',
+      '如果该机器已重装或曾退出集群，其上的数据已丢失；否则请检查该卷所在的磁盘是否已挂载。nestor server backup list 会显示哪些备份是完整的。恢复之后，这些 Pod 会自行启动。',
   },
   'volume-object-malformed': {
     summary: '该 {kind} 格式错误，Nestor 会忽略它。',

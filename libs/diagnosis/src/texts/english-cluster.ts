@@ -124,7 +124,7 @@ export const englishClusterProblems = {
   },
   'server-not-rejoined': {
     summary: 'The former server has not rejoined since the recovery.',
-    nextStep: 'Switch its machine on. It can rejoin with its volumes.',
+    nextStep: 'If its machine is off, switch it on. It can rejoin with its volumes.',
     steps: ['repair-server', 'delete-node'],
   },
   'server-removed': {
@@ -404,13 +404,13 @@ export const englishClusterProblems = {
   'volumes-stranded': {
     summary: 'The machine is not in the cluster, but has the volumes of {claims}.',
     nextStep:
-      'Their pods wait. If the machine still has their data, join it again under this name. Otherwise restore the volumes.',
+      'Their pods wait. If the machine still has their data, join it again under this name. Otherwise restore the volumes. nestor server backup list shows the backups.',
     steps: ['restore-node-volumes'],
   },
   'local-volume-missing': {
     summary: "The claim's local volume is no longer on {machine}, so its pods cannot start.",
     nextStep:
-      "If the machine was reinstalled or has left the cluster, the data is gone from it. Otherwise check that the volume's disk is mounted. After a restore, the pods start by themselves.",
+      "If the machine was reinstalled or has left the cluster, the data is gone from it. Otherwise check that the volume's disk is mounted. nestor server backup list shows which backups are complete. After a restore, the pods start by themselves.",
     steps: ['fill-node-volumes'],
   },
   'volume-object-malformed': {

@@ -7,6 +7,8 @@ import type { Schemas } from './schemas';
 export type ClusterVolume = BackupManifest['volumes'][number] & {
   readonly path: string;
   readonly createdAt?: string;
+  /** The PersistentVolume has the annotation `localPath.used`, so its directory must exist. */
+  readonly wasUsed?: boolean;
 };
 
 /** `hasData` is false for a volume that the backup lacks. */

@@ -1,5 +1,5 @@
 import { type ObjectClient } from '#client';
-import { listMissingVolumes } from './missing-volumes';
+import { confirmMissingVolumes, listMissingVolumes } from './missing-volumes';
 
 const volume = { name: 'pvc-1', node: 'a', claim: 'shop/data', path: '', isBound: true };
 const failure = { metadata: { namespace: 'shop' }, message: 'the directory /x of volume pvc-1 is missing: restore it' };
@@ -14,4 +14,18 @@ it.each([
 ])('judges a local volume %s', async (_, items, known, expected) => {
   const client = { list: () => Promise.resolve({ items }) } as unknown as ObjectClient;
   expect(await listMissingVolumes(client, [volume], known)).toEqual(expected);
+});
+
+it('reports a used volume without a record, although no pod waits for it', async () => {
+  const client = { list: () => Promise.resolve({ items: [] }) } as unknown as ObjectClient;
+  const used = { ...volume, wasUsed: true };
+  expect(await listMissingVolumes(client, [used], facts)).toEqual([used]);
+});
+
+it.each([
+  ['has just received the volume', ['pvc-1'], []],
+  ['has only other volumes', ['pvc-2'], [volume]],
+  ['does not respond', undefined, [volume]],
+])('asks a machine that %s', async (_, directories, expected) => {
+  expect(await confirmMissingVolumes([volume], () => Promise.resolve(directories))).toEqual(expected);
 });

@@ -6,7 +6,8 @@ import { type ClaimFacts } from '../../volumes/unclaimed/unclaimed-data';
 
 /**
  * Lists the local volumes whose node has lost them, as after a machine was reinstalled and has joined under its old name.
- * The node has no record of such a volume. A new volume has none either, so only those count that a pod has failed to mount.
+ * The node has no record of such a volume. A new volume has none either, so only those count that are marked as used, or that a
+ * pod has failed to mount.
  */
 export async function listMissingVolumes(
   client: ObjectClient,
@@ -20,10 +21,26 @@ export async function listMissingVolumes(
   if (unrecorded.length === 0) return [];
   const { items } = await client.list(resources.events, { fieldSelector: 'reason=FailedMount' });
   // A team can create events only in its own namespaces, so it cannot report the volume of another team.
-  return unrecorded.filter(({ name, claim }) =>
+  const hasFailedToMount = ({ name, claim }: ClusterVolume): boolean =>
     items.some(
       ({ metadata, message }) =>
         claim?.startsWith(`${metadata?.namespace}/`) && message?.includes(missingVolumeMark(name)),
-    ),
-  );
+    );
+  return unrecorded.filter((volume) => volume.wasUsed || hasFailedToMount(volume));
+}
+
+/**
+ * Leaves out the volumes whose directories exist after all. A Node's annotation lists a restored volume only after some seconds.
+ * @param listDirectories asks a machine. Undefined if it does not respond, in which case the annotation counts
+ */
+export async function confirmMissingVolumes(
+  volumes: readonly ClusterVolume[],
+  listDirectories: (node: string) => Promise<readonly string[] | undefined>,
+): Promise<ClusterVolume[]> {
+  const byNode = [...Map.groupBy(volumes, ({ node }) => node)];
+  const confirmed = byNode.map(async ([node, some]) => {
+    const existing = await listDirectories(node);
+    return some.filter(({ name }) => !existing?.includes(name));
+  });
+  return (await Promise.all(confirmed)).flat();
 }

@@ -43,7 +43,7 @@ import { isAwaited } from '../../cluster/membership/awaited-machines';
 import { restoredServerAnnotation } from '../../cluster/membership/protocol';
 import { readClaimFacts } from '../../volumes/unclaimed/read-claim-facts';
 import { type ClaimFacts } from '../../volumes/unclaimed/unclaimed-data';
-import { listMissingVolumes } from './missing-volumes';
+import { confirmMissingVolumes, listMissingVolumes } from './missing-volumes';
 
 /** Why something could not be read. */
 interface Failure {
@@ -134,7 +134,7 @@ export async function observeCluster(directory: ServerDirectory): Promise<Observ
     restorer: known.find(({ name }) => name === self.recoveries?.[0]?.survivor.name)?.name,
     members: new Map(members.flat()),
     learners: 'error' in list ? list : list.filter(({ isLearner }) => isLearner).map(({ address }) => address),
-    api: 'error' in api ? api : { ...api, nodes: await addWorkerVersions(directory, api.nodes, known) },
+    api: 'error' in api ? api : await addMachineReports(directory, api, known),
   };
   // A member that does not respond, or has no leader, would delay the status.
   const working = known.filter(({ name }) => seen.members.get(name)?.leader);
@@ -235,6 +235,28 @@ async function readApi(directory: ServerDirectory, servers: readonly ServerAddre
     claims,
     certificates: certificates?.items,
   };
+}
+
+/** Adds what only the machines themselves know. */
+async function addMachineReports(
+  directory: ServerDirectory,
+  api: ApiObjects,
+  servers: readonly ServerAddress[],
+): Promise<ApiObjects> {
+  const listDirectories = async (node: string): Promise<readonly string[] | undefined> => {
+    const { address = '' } = api.nodes.find(({ name }) => name === node) ?? {};
+    const options = { worker: servers.some(({ name }) => name === node) ? undefined : node, timeoutMs: WORKERS_MS };
+    const disk = await attempt(
+      () => askServer(directory, address, operations.restore.volumes, {}, options),
+      WORKERS_MS,
+    );
+    return 'error' in disk ? undefined : disk.volumes;
+  };
+  const [nodes, missingVolumes] = await Promise.all([
+    addWorkerVersions(directory, api.nodes, servers),
+    confirmMissingVolumes(api.missingVolumes ?? [], listDirectories),
+  ]);
+  return { ...api, nodes, missingVolumes };
 }
 
 async function readNodesAndVolumes(client: ObjectClient, directory: ServerDirectory) {

@@ -6,12 +6,15 @@ import { type Finding } from './findings';
 import { type ApiObjects } from './observations';
 
 /** The machines of a restored backup that have neither joined nor been taken over. */
-export function listAwaitedMachines({ reports }: ClusterFacts, { nodes }: ApiObjects): string[] {
+export function listAwaitedMachines(facts: ClusterFacts, { nodes }: ApiObjects): string[] {
   const withNode = nodes.filter(({ isAwaited, isAwaitedWorker }) => isAwaited || isAwaitedWorker);
-  const withoutNode = reports
-    .flatMap((report) => readRestore(report).holdsFor ?? [])
-    .filter((machine) => !nodes.some(({ name }) => name === machine));
+  const withoutNode = listReceivingMachines(facts).filter((machine) => !nodes.some(({ name }) => name === machine));
   return [...new Set([...withNode.map(({ name }) => name), ...withoutNode])].sort();
+}
+
+/** The machines for which a server still holds restored volumes. */
+export function listReceivingMachines({ reports }: ClusterFacts): string[] {
+  return reports.flatMap((report) => readRestore(report).holdsFor ?? []);
 }
 
 export function findRestoreProblems(facts: ClusterFacts, api: ApiObjects): Finding[] {

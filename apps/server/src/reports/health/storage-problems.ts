@@ -6,7 +6,7 @@ import { findClaimProblems } from './claim-problems';
 import { type ClusterFacts } from './cluster-facts';
 import { type Finding } from './findings';
 import { type ApiObjects } from './observations';
-import { isRestoredAlone, listAwaitedMachines } from './restore-problems';
+import { isRestoredAlone, listAwaitedMachines, listReceivingMachines } from './restore-problems';
 
 /** The problems of volumes, of pools, and of data without a claim. */
 export function findStorageProblems(facts: ClusterFacts, api: ApiObjects): Finding[] {
@@ -67,7 +67,9 @@ function findStrandedVolumes(facts: ClusterFacts, { nodes, volumes }: ApiObjects
 }
 
 function findMissingVolumes(facts: ClusterFacts, { missingVolumes = [] }: ApiObjects): Finding[] {
-  return missingVolumes.map(({ name, node: machine, claim = '' }) => {
+  const receiving = listReceivingMachines(facts);
+  const lost = missingVolumes.filter(({ node }) => !receiving.includes(node));
+  return lost.map(({ name, node: machine, claim = '' }) => {
     const params = { machine, backup: facts.findLastBackup([claim]) };
     return { key: `volumes/${name}/missing`, problem: createProblem('local-volume-missing', claimRef(claim), params) };
   });

@@ -60,6 +60,7 @@ function describeVolume({ metadata, spec }: DeepReadonly<PersistentVolume>, node
     claim: spec?.claimRef && `${spec.claimRef.namespace}/${spec.claimRef.name}`,
     path: spec?.local?.path ?? '',
     createdAt: metadata?.creationTimestamp,
+    ...(metadata?.annotations?.[localPath.used] !== undefined && { wasUsed: true }),
   };
 }
 
