@@ -54,7 +54,7 @@ export const englishClusterProblems = {
   // The store
   'store-majority-lost': {
     summary: 'The store has lost its majority, so the API is unavailable: {responding} of {total} members respond.',
-    nextStep: 'Bring back the servers that are down, if you can.',
+    nextStep: 'If servers are down, bring them back if you can.',
     steps: ['restart-server', 'recover-cluster', 'recover-from-backup'],
   },
   'store-no-leader': {
