@@ -59,6 +59,8 @@ export async function predict(sequence: Sequence): Promise<Outcome> {
     changeSteps(sequence, ({ action }) => (slowCommands.includes(action) ? { seconds: MAX_PAUSE } : {})),
     // A full pool fails every operation in the model. A real primary may report no error, and then refuses a promotion.
     changeSteps(sequence, (step) => (step.action === 'fill' ? { action: 'wait' } : slower(step))),
+    // The real command returns only when the snapshot exists, while the model's merely requests it.
+    changeSteps(sequence, ({ action }) => (action === 'snapshot' ? { seconds: MAX_PAUSE } : {})),
     // After a volume rollback, the real pod may restart sooner than the simulated one.
     changeSteps(sequence, ({ action }) => (action === 'rollback' ? { seconds: MAX_PAUSE } : {})),
     changeSteps(sequence, ({ action }) => (action === 'powerOffSoon' ? { action: 'powerOff' } : {})),

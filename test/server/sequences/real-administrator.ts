@@ -38,7 +38,7 @@ export interface Prepared {
 
 /** Types the commands of a sequence, and those that `nestor status` prints. Notes in the ledger what each of them has asked for. */
 export class RealAdministrator {
-  private backup?: { readonly file: string; readonly time: number };
+  private backup?: { readonly file: string; readonly time: number; readonly servers: readonly string[] };
   /** When each machine last began to join or to rejoin. */
   private readonly rejoinedAt = new Map<string, number>();
 
@@ -50,7 +50,7 @@ export class RealAdministrator {
   /** Chooses the machine as `Administrator.run` does. Changes nothing. */
   async prepare(command: Exclude<Command, 'advice'>, target: string | undefined, choice: number): Promise<Prepared> {
     const { cluster } = this;
-    if (command === 'restore') return { verdict: 'done', run: () => this.restore(target ?? cluster.hosts[0]!) };
+    if (command === 'restore') return { verdict: 'done', run: () => this.restore(target, choice % 2 === 1) };
     // `online` may still list a machine that the previous step has powered off.
     const online = cluster.online.filter(cluster.machines.isOn);
     const host = pick(localCommands.includes(command) ? cluster.usable : online, target, choice);
@@ -144,14 +144,16 @@ export class RealAdministrator {
 
   /** Copies the backup off the machine. An incomplete one does not replace the previous one. */
   async takeBackup(host: string): Promise<void> {
-    const { lab } = this.cluster;
+    const { lab, hosts } = this.cluster;
     const time = Date.now();
     const { isSuccess, output } = await this.type(host, 'nestor server backup -o json');
     if (!isSuccess) return;
     const { url, volumes } = JSON.parse(output) as BackupSummary;
     if (volumes === 0) return;
     await lab.sh(host, `mv ${url} ${lab.directory}`);
-    this.backup = { file: join(lab.directory, basename(url)), time };
+    const members = (await lab.status(host)).servers.map(({ name }) => name);
+    const servers = hosts.filter((one) => members.includes(one));
+    this.backup = { file: join(lab.directory, basename(url)), time, servers };
   }
 
   async uncordon(host: string): Promise<void> {
@@ -246,15 +248,17 @@ export class RealAdministrator {
     else await this.type(host, `nestor server repair --from ${ServersLab.ipOf(client)}`);
   }
 
-  /** After the loss of all machines. */
-  private async restore(first: string): Promise<void> {
+  /** After the loss of all machines. As in the model, it runs on the target only if the backup has a server of that name. */
+  private async restore(target: string | undefined, isAlone: boolean): Promise<void> {
     const { machines, ledger, database, hosts } = this.cluster;
-    const { file, time } = this.backup!;
+    const { file, time, servers } = this.backup!;
+    const first = servers.find((one) => one === (target ?? hosts[0])) ?? servers[0]!;
     await machines.inject('mend', []);
     await Promise.all(hosts.map((host) => machines.reinstall(host)));
     ledger.release(database.acknowledged().map(({ id }) => id));
     ledger.acceptLoss(time, Date.now());
-    await this.type(first, `nestor server restore ${file} --address ${ServersLab.ipOf(first)} --node-name ${first}`);
+    const flags = `--address ${ServersLab.ipOf(first)} --node-name ${first}${isAlone ? ' --alone' : ''}`;
+    await this.type(first, `nestor server restore ${file} ${flags}`);
   }
 }
 

@@ -81,11 +81,13 @@ export class RealRun {
     const tried = new Map<string, { count: number; nextAt: number }>();
     const deadline = Date.now() + FINISH_MS;
     let problems: readonly Problem[] = [];
-    for (let attempt = 0; Date.now() < deadline; attempt++) {
+    while (Date.now() < deadline) {
       const isServing = await this.check();
       const { serving, online, usable } = cluster;
       if (usable.length === 0) return [];
-      const host = serving[0] ?? online[0] ?? usable[attempt % usable.length]!;
+      // Without an API, each server may advise a command for itself. So one is asked long enough for its advice to count as lasting.
+      const turn = Math.floor((deadline - Date.now()) / REMEDY_MS);
+      const host = serving[0] ?? online[0] ?? usable.at(turn % usable.length)!;
       if (online.includes(host)) await administrator.uncordon(host);
       problems = await this.readStatus(host, isServing);
       if (isServing && isDone(problems)) return problems;
