@@ -92,6 +92,12 @@ describe('planRecover', () => {
       expect(refusal).toMatchObject({ message: expect.stringContaining('--from-backup on c') });
     });
 
+    it('says so if only the standby responds', () => {
+      const standby = beside({ one: { ...moved('a', 'c'), hasLive: false } })[0]!;
+      const refusal = plan({ ...fromBackup, ...change, peers: [standby, peer('c')] });
+      expect(refusal).toMatchObject({ message: expect.stringMatching(/on b instead.* latest writes are on c/) });
+    });
+
     it('warns of that refusal if it cannot read its own pool', () => {
       const { unknown } = plan({ ...fromBackup, ...change, records: 'a dry run does not mount it' }) as RecoverPlan;
       expect(unknown).toContainEqual(expect.stringMatching(/newer on b\. .* refuses/));

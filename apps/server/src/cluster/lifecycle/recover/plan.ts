@@ -7,6 +7,7 @@ import {
   adviseRejoinOrder,
   describeForgottenChoice,
   describeMissingComparison,
+  describeSilentPrimaries,
   describeVolumes,
   type DiskFacts,
   findOutdatedPrimaries,
@@ -145,7 +146,7 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
   if (better !== undefined && better.outdatedCount < outdated.length) {
     const claims = outdated.map(({ claim }) => claim).join(', ');
     const message = `pods would start here on outdated data of ${claims}; run nestor server recover --from-backup on ${better.name} instead, with the same backup`;
-    return refuseWithPeers('newer-elsewhere', message);
+    return refuseWithPeers('newer-elsewhere', [message, ...describeSilentPrimaries(facts)].join('. '));
   }
   const volumes = describeVolumes(facts);
   const recovery = describeRecovery(facts);

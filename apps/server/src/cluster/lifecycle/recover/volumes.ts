@@ -33,6 +33,17 @@ export function findOutdatedPrimaries(server: string, facts: DiskFacts): Outdate
   });
 }
 
+/** For the volumes that are outdated on this server. Their primary may still be starting, and is then a better choice than its standby. */
+export function describeSilentPrimaries(facts: DiskFacts): string[] {
+  const successors = new Set(findOutdatedPrimaries(facts.self.name, facts).map(({ successor }) => successor));
+  return facts.peers
+    .filter(({ name, records }) => successors.has(name) && records === undefined)
+    .map(
+      ({ name }) =>
+        `The latest writes are on ${name}, which does not report its volumes now. Unless it is lost, wait for it, and recover there`,
+    );
+}
+
 /** A backup may predate a change of a volume's primary. The pod then starts on the copy of whichever server rejoins first. */
 export function adviseRejoinOrder(facts: DiskFacts): string[] {
   return facts.peers.flatMap(({ name }) =>
