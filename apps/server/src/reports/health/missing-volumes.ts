@@ -31,7 +31,7 @@ export async function listMissingVolumes(
 
 /**
  * Leaves out the volumes whose directories exist after all. A Node's annotation lists a restored volume only after some seconds.
- * @param listDirectories asks a machine. Undefined if it does not respond, in which case the annotation counts
+ * @param listDirectories asks a node for its volume directories. If it returns undefined, all of that node's volumes stay in the list
  */
 export async function confirmMissingVolumes(
   volumes: readonly ClusterVolume[],

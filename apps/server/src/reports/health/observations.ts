@@ -237,7 +237,7 @@ async function readApi(directory: ServerDirectory, servers: readonly ServerAddre
   };
 }
 
-/** Adds what only the machines themselves know. */
+/** Asks the workers for their versions, and asks each node whether the volumes that seem to be missing there really are. */
 async function addMachineReports(
   directory: ServerDirectory,
   api: ApiObjects,

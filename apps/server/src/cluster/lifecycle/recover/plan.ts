@@ -134,7 +134,7 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
     return refuseWithPeers('newer-elsewhere', message, peers);
   }
   const outdated = findOutdatedPrimaries(self.name, facts);
-  // A primary is better than its standby, which lacks the latest writes, and on which the pod would wait.
+  // Prefer a volume's primary to its standby: the standby lacks the latest writes, and the pod would wait for the primary.
   const [better] = peers
     .flatMap(({ name, records }) => (records === undefined ? [] : { name, records }))
     .map(({ name, records }) => ({

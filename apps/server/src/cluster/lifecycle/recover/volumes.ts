@@ -33,7 +33,7 @@ export function findOutdatedPrimaries(server: string, facts: DiskFacts): Outdate
   });
 }
 
-/** For the volumes that are outdated on this server. Their primary may still be starting, and is then a better choice than its standby. */
+/** Names the primaries that have taken over a volume from this server, but do not report their volumes. They may still be starting. */
 export function describeSilentPrimaries(facts: DiskFacts): string[] {
   const successors = new Set(findOutdatedPrimaries(facts.self.name, facts).map(({ successor }) => successor));
   return facts.peers
