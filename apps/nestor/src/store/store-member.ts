@@ -1,7 +1,10 @@
 import { findStore, operate, type StoreConnectionOptions } from '#cluster';
-import { UserError } from '#machinery';
-import { type StoreMember, type StoreOperator } from '#store';
+import { pollUntil, systemClock, UserError } from '#machinery';
+import { StoreError, type StoreMember, type StoreOperator } from '#store';
 import { alignColumns, type OutputOptions, printJson } from '#terminal';
+
+/** Long enough for the election that follows the removal of a leader. */
+const CONFIRM_REMOVAL = { timeoutMs: 15_000, intervalMs: 200 };
 
 /** Formats a member ID in hexadecimal, like etcdctl. */
 export function idOf(member: { readonly id: bigint }): string {
@@ -45,9 +48,21 @@ export async function addMember(
 
 export async function removeMember(which: string, options: StoreConnectionOptions): Promise<void> {
   await change(which, options, async (operator, member) => {
-    await operator.memberRemove(member.id);
+    await removeAndConfirm(operator, member.id);
     console.log(`Member ${idOf(member)} removed. Its process exits, and its directory can be deleted.`);
   });
+}
+
+/** A leader that removes itself may exit before it has responded. The list of members then shows whether the removal has taken effect. */
+export async function removeAndConfirm(operator: StoreOperator, id: bigint): Promise<void> {
+  try {
+    await operator.memberRemove(id);
+  } catch (error) {
+    if (!(error instanceof StoreError && error.code === 'unavailable')) throw error;
+    // Listing fails while there is no leader. If that lasts, the error of the removal is reported.
+    const members = await pollUntil(systemClock, CONFIRM_REMOVAL, () => operator.memberList().catch(() => undefined));
+    if (members === undefined || members.some((member) => member.id === id)) throw error;
+  }
 }
 
 export async function promoteMember(which: string, options: StoreConnectionOptions): Promise<void> {
