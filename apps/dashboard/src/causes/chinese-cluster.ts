@@ -317,12 +317,12 @@ export const chineseClusterProblems = {
   'volumes-stranded': {
     summary: '该机器不在集群中，但保存着 {claims} 的卷。',
     nextStep:
-      '相关 Pod 正在等待。如果该机器上仍有这些数据，请以此名称重新加入该机器；否则请恢复这些卷。nestor server backup list 会列出各个备份。',
+      '相关 Pod 正在等待。如果该机器上仍有这些数据，请以此名称重新加入该机器；否则请从最近一次完整的备份恢复这些卷。',
   },
   'local-volume-missing': {
     summary: '该申领的本地卷已不在 {machine} 上，因此其 Pod 无法启动。',
     nextStep:
-      '如果该机器已重装或曾退出集群，其上的数据已丢失；否则请检查该卷所在的磁盘是否已挂载。nestor server backup list 会显示哪些备份是完整的。恢复之后，这些 Pod 会自行启动。',
+      '如果该机器已重装或曾退出集群，其上的数据已丢失；否则请检查该卷所在的磁盘是否已挂载。从最近一次完整的备份恢复之后，这些 Pod 会自行启动。',
   },
   'volume-object-malformed': {
     summary: '该 {kind} 格式错误，Nestor 会忽略它。',

@@ -404,13 +404,13 @@ export const englishClusterProblems = {
   'volumes-stranded': {
     summary: 'The machine is not in the cluster, but has the volumes of {claims}.',
     nextStep:
-      'Their pods wait. If the machine still has their data, join it again under this name. Otherwise restore the volumes. nestor server backup list shows the backups.',
+      'Their pods wait. If the machine still has their data, join it again under this name. Otherwise restore the volumes from the last complete backup.',
     steps: ['restore-node-volumes'],
   },
   'local-volume-missing': {
     summary: "The claim's local volume is no longer on {machine}, so its pods cannot start.",
     nextStep:
-      "If the machine was reinstalled or has left the cluster, the data is gone from it. Otherwise check that the volume's disk is mounted. nestor server backup list shows which backups are complete. After a restore, the pods start by themselves.",
+      "If the machine was reinstalled or has left the cluster, the data is gone from it. Otherwise check that the volume's disk is mounted. After a restore from the last complete backup, the pods start by themselves.",
     steps: ['fill-node-volumes'],
   },
   'volume-object-malformed': {
