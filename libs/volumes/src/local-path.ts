@@ -8,7 +8,7 @@ export const localPath = {
   removal: 'remove.local-path.nestor.dev/',
   /** Annotation of a Node: its `LocalRecords`, as JSON. */
   records: 'nestor.dev/local-path-records',
-  /** Annotation of a PersistentVolume: a pod has used it. If its directory is missing, the mount fails instead of creating an empty one. */
+  /** Annotation of a PersistentVolume that a pod has mounted, or that a restore has filled. If its directory is missing, the mount fails instead of creating an empty one. */
   used: 'nestor.dev/local-path-used',
   /** Condition of a claim that takes too much of its node's disk. The reason is a `ClaimDiskState`. */
   condition: 'nestor.dev/DiskUsage',

@@ -77,7 +77,7 @@ describe('the advice of three servers', () => {
     await sh(
       `systemctl stop nestor-server; rm -r ${node}/local-volumes ${node}/volume-records; systemctl start nestor-server`,
     );
-    // The status reports the loss before any pod needs the volume.
+    // `nestor status` must report the missing volume although no pod mounts its PVC yet.
     await eventually(async () => {
       expect(await root.readProblems()).toMatchObject([{ id: 'local-volume-missing' }]);
     }, limitMs);

@@ -248,7 +248,7 @@ export class RealAdministrator {
     else await this.type(host, `nestor server repair --from ${ServersLab.ipOf(client)}`);
   }
 
-  /** After the loss of all machines. As in the model, it runs on the target only if the backup has a server of that name. */
+  /** Wipes all machines, and restores the cluster on `target`. If `target` was no server when the backup was taken, it uses the first machine that was, as the simulation does. */
   private async restore(target: string | undefined, isAlone: boolean): Promise<void> {
     const { machines, ledger, database, hosts } = this.cluster;
     const { file, time, servers } = this.backup!;

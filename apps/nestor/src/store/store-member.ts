@@ -53,7 +53,7 @@ export async function removeMember(which: string, options: StoreConnectionOption
   });
 }
 
-/** A leader that removes itself may exit before it has responded. The list of members then shows whether the removal has taken effect. */
+/** Removes a store member. If that member is the Raft leader, it may exit before it responds, so a lost response is checked against the member list. */
 export async function removeAndConfirm(operator: StoreOperator, id: bigint): Promise<void> {
   try {
     await operator.memberRemove(id);

@@ -24,7 +24,7 @@ import { type ReadCycle } from './restic/read-cycle';
 /** What all servers know about backups. Written under the lock of backups. */
 export interface BackupState {
   readonly last?: BackupSummary;
-  /** Set if the store was recovered from a backup after `last`. That backup and all later ones are then not recorded here. Computed by `readState`. */
+  /** True if newer backups than `last` may exist, because `recover --from-backup` has rolled this record back along with the store. Derived, not stored. */
   readonly mayLackBackups?: boolean;
   /** Whether `last` has gone to a `backupLocation` on the disk of its server's data directory. */
   readonly isOnOwnDisk?: boolean;

@@ -7,7 +7,7 @@ import type { Schemas } from './schemas';
 export type ClusterVolume = BackupManifest['volumes'][number] & {
   readonly path: string;
   readonly createdAt?: string;
-  /** The PersistentVolume has the annotation `localPath.used`, so its directory must exist. */
+  /** The PersistentVolume is annotated as having held data (`localPath.used`), so a missing directory on its node means data loss. */
   readonly wasUsed?: boolean;
 };
 

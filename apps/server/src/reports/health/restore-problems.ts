@@ -12,7 +12,7 @@ export function listAwaitedMachines(facts: ClusterFacts, { nodes }: ApiObjects):
   return [...new Set([...withNode.map(({ name }) => name), ...withoutNode])].sort();
 }
 
-/** The machines for which a server still holds restored volumes. */
+/** The nodes whose volume data has been restored from a backup onto a server, but has not been transferred to them yet. */
 export function listReceivingMachines({ reports }: ClusterFacts): string[] {
   return reports.flatMap((report) => readRestore(report).holdsFor ?? []);
 }

@@ -33,7 +33,7 @@ export function findOutdatedPrimaries(server: string, facts: DiskFacts): Outdate
   });
 }
 
-/** Names the primaries that have taken over a volume from this server, but do not report their volumes. They may still be starting. */
+/** Advice to wait for each server to which a volume of this server has failed over, if it has not reported its volumes. It may still be booting. */
 export function describeSilentPrimaries(facts: DiskFacts): string[] {
   const successors = new Set(findOutdatedPrimaries(facts.self.name, facts).map(({ successor }) => successor));
   return facts.peers
