@@ -9,6 +9,7 @@ export {
   claimIdentity,
   type LocalRecord,
   type LocalRecords,
+  maxReportedRecords,
   missingVolumeMark,
   reportedRecords,
   supersededMark,

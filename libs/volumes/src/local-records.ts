@@ -23,6 +23,9 @@ export interface LocalRecord {
 /** By the name of the volume. */
 export type LocalRecords = Readonly<Record<string, LocalRecord>>;
 
+/** The most records in a Node's annotation. A record has about 250 bytes, and all annotations of a Node may have 256 KiB. */
+export const maxReportedRecords = 500;
+
 /** Part of the FailedMount event of a pod whose claim is superseded. `nestor why` recognises the event by this text. */
 export const supersededMark = 'is from a store that went back in time';
 

@@ -11,6 +11,7 @@ import {
   localPath,
   type LocalRecord,
   type LocalRequest,
+  maxReportedRecords,
   type RemovalState,
   requestAnnotation,
   withFormerClaim,
@@ -25,8 +26,6 @@ import { removeTree } from './mounts';
 
 const periodMs = 10_000;
 const deletedFolder = 'deleted-volumes';
-/** An entry has about 250 bytes, and all annotations of a Node may have 256 KiB. */
-const maxReported = 500;
 /** Retained data yields when less than this multiple of an eviction threshold is free. */
 const headroom = 2;
 const minFreeBytes = { percent: 10, quantity: 2 ** 29 };
@@ -213,7 +212,7 @@ export class DeletedVolumes implements OnModuleDestroy {
     }
     const time = ({ deletedAt = '9' }: LocalRecord): string => deletedAt;
     entries.sort(([, a], [, b]) => time(b).localeCompare(time(a)));
-    return JSON.stringify(Object.fromEntries(entries.slice(0, maxReported)));
+    return JSON.stringify(Object.fromEntries(entries.slice(0, maxReportedRecords)));
   }
 
   /** A restore from a backup replaces the record of a retained volume. Its data then gets another name, so that it still expires. */

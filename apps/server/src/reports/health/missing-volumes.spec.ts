@@ -1,4 +1,5 @@
 import { type ObjectClient } from '#client';
+import { maxReportedRecords } from '#volumes';
 import { confirmMissingVolumes, listMissingVolumes } from './missing-volumes';
 
 const volume = { name: 'pvc-1', node: 'a', claim: 'shop/data', path: '', isBound: true };
@@ -20,6 +21,17 @@ it('reports a used volume without a record, although no pod waits for it', async
   const client = { list: () => Promise.resolve({ items: [] }) } as unknown as ObjectClient;
   const used = { ...volume, wasUsed: true };
   expect(await listMissingVolumes(client, [used], facts)).toEqual([used]);
+});
+
+it.each([
+  ['does not report a used volume', [], false],
+  ['reports a volume that a pod cannot mount', [failure], true],
+])('%s if its node has reached the limit of records', async (_, items, isReported) => {
+  const client = { list: () => Promise.resolve({ items }) } as unknown as ObjectClient;
+  const used = { ...volume, wasUsed: true };
+  const records = Object.fromEntries(Array.from({ length: maxReportedRecords }, (_, index) => [`other-${index}`, {}]));
+  const missing = await listMissingVolumes(client, [used], { ...facts, localRecords: { a: records } });
+  expect(missing).toEqual(isReported ? [used] : []);
 });
 
 it.each([

@@ -1,7 +1,7 @@
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type ClusterVolume } from '#servers-api/operations';
-import { missingVolumeMark } from '#volumes';
+import { maxReportedRecords, missingVolumeMark } from '#volumes';
 import { type ClaimFacts } from '../../volumes/unclaimed/unclaimed-data';
 
 /**
@@ -26,7 +26,10 @@ export async function listMissingVolumes(
       ({ metadata, message }) =>
         claim?.startsWith(`${metadata?.namespace}/`) && message?.includes(missingVolumeMark(name)),
     );
-  return unrecorded.filter((volume) => volume.wasUsed || hasFailedToMount(volume));
+  // A node that has reached the limit of records may have left out volumes that exist.
+  const reportsAllVolumes = (node: string): boolean =>
+    Object.keys(localRecords[node] ?? {}).length < maxReportedRecords;
+  return unrecorded.filter((volume) => (volume.wasUsed && reportsAllVolumes(volume.node)) || hasFailedToMount(volume));
 }
 
 /**

@@ -243,9 +243,13 @@ async function addMachineReports(
   api: ApiObjects,
   servers: readonly ServerAddress[],
 ): Promise<ApiObjects> {
+  const slots = new Semaphore(PARALLEL_WORKERS);
+  const deadline = AbortSignal.timeout(WORKERS_MS);
   const listDirectories = async (node: string): Promise<readonly string[] | undefined> => {
+    if (deadline.aborted) return undefined;
     const { address = '' } = api.nodes.find(({ name }) => name === node) ?? {};
-    const options = { worker: servers.some(({ name }) => name === node) ? undefined : node, timeoutMs: WORKERS_MS };
+    const worker = servers.some(({ name }) => name === node) ? undefined : node;
+    const options = { worker, signal: AbortSignal.any([deadline]) };
     const disk = await attempt(
       () => askServer(directory, address, operations.restore.volumes, {}, options),
       WORKERS_MS,
@@ -254,7 +258,7 @@ async function addMachineReports(
   };
   const [nodes, missingVolumes] = await Promise.all([
     addWorkerVersions(directory, api.nodes, servers),
-    confirmMissingVolumes(api.missingVolumes ?? [], listDirectories),
+    confirmMissingVolumes(api.missingVolumes ?? [], (node) => slots.run(() => listDirectories(node))),
   ]);
   return { ...api, nodes, missingVolumes };
 }
