@@ -119,7 +119,7 @@ describe('nestor server', () => {
     await eventually(async () => expect(await lab.sh('host1', events)).toContain('local-volumes/pvc-'), START_MS);
 
     const manual = readFileSync(join(__dirname, '../../docs/operate/backups.md'), 'utf8');
-    const [command] = /^sudo nestor server backup restore BACKUP --node host2 +#/m.exec(manual)!;
+    const [command] = /^sudo nestor server backup restore BACKUP --node host2$/m.exec(manual)!;
     await lab.sh('host3', command.replace('host2', 'host3').replace('BACKUP', url));
     await eventually(async () => expect(await lab.sh('host1', read)).toBe('++\n'), START_MS);
   });
