@@ -92,10 +92,12 @@ describe('planRecover', () => {
       expect(refusal).toMatchObject({ message: expect.stringContaining('--from-backup on c') });
     });
 
-    it('says so if only the standby responds', () => {
+    it('advises waiting for the primary first if only the standby responds', () => {
       const standby = beside({ one: { ...moved('a', 'c'), hasLive: false } })[0]!;
       const refusal = plan({ ...fromBackup, ...change, peers: [standby, peer('c')] });
-      expect(refusal).toMatchObject({ message: expect.stringMatching(/on b instead.* latest writes are on c/) });
+      expect(refusal).toMatchObject({
+        message: expect.stringMatching(/latest writes are on c.* wait.* Only if c .* on b instead/),
+      });
     });
 
     it('warns of that refusal if it cannot read its own pool', () => {

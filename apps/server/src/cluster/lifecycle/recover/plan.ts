@@ -7,10 +7,10 @@ import {
   adviseRejoinOrder,
   describeForgottenChoice,
   describeMissingComparison,
-  describeSilentPrimaries,
   describeVolumes,
   type DiskFacts,
   findOutdatedPrimaries,
+  listSilentPrimaries,
 } from './volumes';
 
 export interface RecoverFacts extends DiskFacts {
@@ -127,10 +127,9 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
     .filter((peer) => peer.store?.isVoter !== false)
     .find((peer) => (peer.lineage ? !peer.lineage.needsRepair : peer.store !== undefined));
   if (intact !== undefined) {
-    const step = intact.isServing
-      ? 'run nestor server repair here'
-      : 'run nestor server recover there. If it has just started, it may not have found its damage yet';
-    const message = `${intact.name} has newer data than a backup; ${step}`;
+    const message = intact.isServing
+      ? `${intact.name} has newer data than a backup; run nestor server repair here`
+      : `${intact.name} reports an intact store, which would be newer than a backup. If it has just started, it may not have found its damage yet, so try again in a minute. Otherwise run nestor server recover there`;
     return refuseWithPeers('newer-elsewhere', message, peers);
   }
   const outdated = findOutdatedPrimaries(self.name, facts);
@@ -145,8 +144,14 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
     .sort((a, b) => a.outdatedCount - b.outdatedCount || b.primaryCount - a.primaryCount);
   if (better !== undefined && better.outdatedCount < outdated.length) {
     const claims = outdated.map(({ claim }) => claim).join(', ');
-    const message = `pods would start here on outdated data of ${claims}; run nestor server recover --from-backup on ${better.name} instead, with the same backup`;
-    return refuseWithPeers('newer-elsewhere', [message, ...describeSilentPrimaries(facts)].join('. '));
+    const problem = `pods would start here on outdated data of ${claims}`;
+    const step = `run nestor server recover --from-backup on ${better.name} instead, with the same backup`;
+    const silent = listSilentPrimaries(facts).join(' and ');
+    const message =
+      silent === ''
+        ? `${problem}; ${step}`
+        : `${problem}. The latest writes are on ${silent}, which may still be starting: wait, and recover there. Only if ${silent} cannot return, ${step}`;
+    return refuseWithPeers('newer-elsewhere', message);
   }
   const volumes = describeVolumes(facts);
   const recovery = describeRecovery(facts);

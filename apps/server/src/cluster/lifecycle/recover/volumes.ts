@@ -33,15 +33,12 @@ export function findOutdatedPrimaries(server: string, facts: DiskFacts): Outdate
   });
 }
 
-/** Advice to wait for each server to which a volume of this server has failed over, if it has not reported its volumes. It may still be booting. */
-export function describeSilentPrimaries(facts: DiskFacts): string[] {
+/** The servers to which a volume of this server has failed over, and that have not reported their volumes. They may still be booting. */
+export function listSilentPrimaries(facts: DiskFacts): string[] {
   const successors = new Set(findOutdatedPrimaries(facts.self.name, facts).map(({ successor }) => successor));
   return facts.peers
     .filter(({ name, records }) => successors.has(name) && records === undefined)
-    .map(
-      ({ name }) =>
-        `The latest writes are on ${name}, which does not report its volumes now. Unless it is lost, wait for it, and recover there`,
-    );
+    .map(({ name }) => name);
 }
 
 /** A backup may predate a change of a volume's primary. The pod then starts on the copy of whichever server rejoins first. */
