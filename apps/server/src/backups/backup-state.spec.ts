@@ -117,6 +117,14 @@ it.each([
 });
 
 it.each([
+  ['reports that the last backup is incomplete', false, [{ id: 'backup-incomplete' }]],
+  ['does not report an incomplete backup that later ones may have replaced', true, []],
+])('%s', (_, mayLackBackups, expected) => {
+  const state = { last: { ...last, problems: ['a volume is missing'] }, mayLackBackups };
+  expect(describeState(state, undefined, false, 12 * hour).problems).toMatchObject(expected);
+});
+
+it.each([
   ['an intact repository', { location: 'restic:/a' }, undefined],
   ['a damaged repository', { location: 'restic:/a', damage: 'a pack is missing' }, 'restic:/a'],
   [

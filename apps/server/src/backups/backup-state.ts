@@ -217,7 +217,7 @@ export function describeState(
     problems.push(
       createProblem('backup-repository-damaged', subject, params, { evidence: quote('error', repository.damage) }),
     );
-  } else if (last !== undefined && last.problems.length > 0) {
+  } else if (last !== undefined && last.problems.length > 0 && !state.mayLackBackups) {
     const time = formatTime(Date.parse(last.createdAt));
     problems.push(
       createProblem('backup-incomplete', subject, { time }, { evidence: quote('error', ...last.problems) }),

@@ -43,14 +43,19 @@ export class ClusterFacts {
     return { machine, logFile: join(logs, `${process}.log`) };
   }
 
-  /** The URL of the cluster's last backup, or a placeholder if that is unknown, on the disk of a silent server, or lacks one of the claims. */
+  /** The URL of the cluster's last backup, or a placeholder if that is unknown, on the disk of a silent server, or lacks one of the claims' volumes. */
   findLastBackup(claims: readonly string[]): string {
     const states = this.reports.map((report) => readBackups(report, 'backup'));
     if (states.some(({ mayLackBackups }) => mayLackBackups)) return '<backup>';
     const { last } = states.find((state) => state.last) ?? {};
     const isReachable = last !== undefined && (last.url.includes('://') || this.findReport(last.server) !== undefined);
     const isLacking = claims.some((claim) => last?.missingVolumes.some((text) => text.startsWith(`${claim} on `)));
-    return isReachable && !isLacking ? last.url : '<backup>';
+    const { volumes = [] } = 'error' in this.seen.api ? {} : this.seen.api;
+    const isTooOld = volumes.some(
+      ({ claim = '', isBound, createdAt = '' }) =>
+        isBound && claims.includes(claim) && Date.parse(createdAt) > Date.parse(last?.createdAt ?? ''),
+    );
+    return isReachable && !isLacking && !isTooOld ? last.url : '<backup>';
   }
 
   /** The server with the newest backup of the store. Without one, it is any server that responds. */

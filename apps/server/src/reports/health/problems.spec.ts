@@ -261,3 +261,14 @@ it("does not advise to delete an unavailable API that is Nestor's own", () => {
   const { problems } = find({ api: { nodes: [], unavailableApis, volumes: [] } });
   expect(problems.map(({ id }) => id)).toEqual(['own-api-unavailable', 'api-service-unavailable']);
 });
+
+it.each([
+  ['names the last backup for a lost volume that is older', '2026-01-01T00:00:00Z', 's3://backups/last'],
+  ['names no backup for a lost volume that is newer than the last one', '2026-01-03T00:00:00Z', '<backup>'],
+])('%s', (_, createdAt, backup) => {
+  const last = { url: 's3://backups/last', createdAt: '2026-01-02T00:00:00Z', missingVolumes: [] };
+  const servers = [server('a', { sections: { backup: { lines: [], problems: [], details: { last } } } })];
+  const lost = [{ ...volumes[0]!, createdAt }];
+  const { commands } = find({ servers, api: { ...withNodes(node).api, volumes: lost, missingVolumes: lost } });
+  expect(commands).toEqual([`nestor server backup restore ${backup} --node a`]);
+});
