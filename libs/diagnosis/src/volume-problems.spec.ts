@@ -42,7 +42,7 @@ it.each<[string, string, Partial<CopyStatus>, Partial<CopyStatus>, RegExp]>([
   const copies = { a: { generation: 1, primary: 'a', ...primary }, b: { generation: 1, primary: 'a', ...standby } };
   const [problem] = findVolumeProblems(
     { metadata: { name: 'v' }, spec: { ...spec, standbys: ['b'] }, status: { copies } },
-    { isReady: (node) => ready.includes(node), now },
+    { isReady: (node) => ready.includes(node), now, lineage: undefined },
   );
   expect(problem ? formatProblemLine(problem) : '').toMatch(expected);
 });
@@ -52,7 +52,7 @@ it.each([
   [['a', 'b'], 'volume-no-room-for-standby'],
 ])('explains a missing standby on the servers %j as %s', (pools, id) => {
   const volume = { metadata: { name: 'v' }, spec, status: { copies: { a: { generation: 1, primary: 'a' } } } };
-  expect(findVolumeProblems(volume, { isReady: () => true, now, pools })).toMatchObject([
+  expect(findVolumeProblems(volume, { isReady: () => true, now, lineage: undefined, pools })).toMatchObject([
     { id, object: { name: 'y' } },
   ]);
 });

@@ -32,8 +32,8 @@ export interface VolumeSurroundings {
   readonly now: number;
   /** The names of the servers that have a pool. Without them, a missing standby is blamed on the room in the pools. */
   readonly pools?: readonly string[];
-  /** The ID of the cluster's last recovery. Default: the one that the volume knows. */
-  readonly lineage?: string;
+  /** The ID of the cluster's last recovery. If it is undefined, a volume's object is trusted even if it predates a recovery. */
+  readonly lineage: string | undefined;
   /** Returns the URL of the backup from which to restore a claim. Without it, the user has to fill in a backup. */
   readonly findBackup?: (claim: string) => string;
 }
@@ -103,7 +103,7 @@ class VolumeInspection {
     const { primary, standbys } = volume.spec;
     const { copies } = volume.status;
     const error = isReady(primary) ? copies[primary]?.error : undefined;
-    const cause = error === undefined ? quote('status', `${primary} does not respond`) : quote('error', error);
+    const cause = error === undefined ? quote('status', `${primary} is not ready`) : quote('error', error);
     const best = freshestCopy([volume], isReady, now);
     if (best !== undefined) {
       const damage = best.isDamaged ? `some files of the copy on ${best.node} cannot be read` : undefined;

@@ -212,7 +212,8 @@ describe('the advice about data on a disk', () => {
     });
     const ofVolume: AdvisedUser = {
       ...user,
-      readProblems: async () => findVolumeProblems(volume, { isReady: () => false, now: Date.now() }),
+      readProblems: async () =>
+        findVolumeProblems(volume, { isReady: () => false, now: Date.now(), lineage: undefined }),
     };
     await expectAdviceWorks(ofVolume, 'volume-no-copy-available', 'list-volumes');
   });

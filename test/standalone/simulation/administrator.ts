@@ -81,7 +81,7 @@ export class Administrator {
     if (!cluster.serves(host)) return [this.adviseOutage(host)];
     const ofServers = this.world.hosts.flatMap((other) => this.adviseMachine(host, other) ?? []);
     const pools = cluster.claimFacts().readyNodes.filter((name) => cluster.state.members.includes(name));
-    const surroundings = { isReady: cluster.isReady, now: this.world.now(), pools };
+    const surroundings = { isReady: cluster.isReady, now: this.world.now(), pools, lineage: undefined };
     const ofVolumes = cluster.liveVolumes().flatMap((volume) => findVolumeProblems(volume, surroundings));
     const ofClaims = findClaimProblems(cluster.claimFacts()).map(({ problem }) => problem);
     const { node } = cluster.state.claim ?? {};

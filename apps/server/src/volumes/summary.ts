@@ -47,7 +47,11 @@ export function summarizeVolume(volume: ReplicatedVolume, surroundings: VolumeSu
 }
 
 /** What the problems of volumes depend on, as far as the facts about claims have it. */
-export function surroundingsIn({ readyNodes, unknownCopies }: ClaimFacts, now: number): VolumeSurroundings {
+export function surroundingsIn(
+  { readyNodes, unknownCopies }: ClaimFacts,
+  now: number,
+  lineage: string | undefined,
+): VolumeSurroundings {
   // `unknownCopies` has an entry for each pool.
-  return { isReady: (node) => readyNodes.includes(node), now, pools: Object.keys(unknownCopies) };
+  return { isReady: (node) => readyNodes.includes(node), now, pools: Object.keys(unknownCopies), lineage };
 }

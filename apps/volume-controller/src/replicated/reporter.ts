@@ -35,7 +35,8 @@ export class VolumeReporter {
     const type = replicated.claimCondition;
     const claim = this.cache.claimOf(volume);
     const pools = this.cache.listPools().map(({ metadata }) => metadata.name);
-    const [problem] = findVolumeProblems(volume, { isReady: this.cache.isReady, now: clock.now(), pools });
+    const { isReady, lineage } = this.cache;
+    const [problem] = findVolumeProblems(volume, { isReady, now: clock.now(), pools, lineage });
     const message = problem && summarizeWithEvidence(problem) + replicated.nextStepMark + summarizeAdvice(problem);
     if (claim === undefined || findCondition(claim.status, type)?.message === message) return;
     const conditions = problem

@@ -391,7 +391,8 @@ export async function checkUnused(
   const users = pods.filter(({ spec }) => nodes.has(spec?.nodeName));
   const isReady = (node = ''): boolean => isConditionTrue(nodes.get(node)?.status, 'Ready');
   const object = (await listReplicatedVolumes(client)).find(({ metadata }) => metadata.name === volume?.name);
-  const isLost = object && findVolumeProblems(object, { isReady, now: systemClock.now() })[0]?.reason === 'PrimaryLost';
+  const surroundings = { isReady, now: systemClock.now(), lineage: undefined };
+  const isLost = object && findVolumeProblems(object, surroundings)[0]?.reason === 'PrimaryLost';
   const user = users
     .filter((pod) => !isPodTerminal(pod))
     .find(({ spec }) => object === undefined || (!isLost && isReady(spec?.nodeName)));

@@ -66,7 +66,7 @@ export async function findRisks({ root }: ServerDirectory): Promise<Problem[]> {
 }
 
 export function summarizeCluster(
-  { servers, api }: Observations,
+  { servers, api, lineage }: Observations,
   { found }: Findings,
   allRisks: readonly Problem[],
 ): ClusterStatus {
@@ -77,6 +77,7 @@ export function summarizeCluster(
     isReady: (node) => nodes.some(({ name, ready }) => name === node && ready) && !isSilent(node),
     now: systemClock.now(),
     pools: pools.map(({ metadata }) => metadata?.name ?? ''),
+    lineage,
   });
   const causes = found.map(({ problem }) => problem);
   // An API that is down is a problem already.

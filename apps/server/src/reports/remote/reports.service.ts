@@ -16,6 +16,7 @@ import {
 import { type Caller, type ServerList, type VolumeList } from '#servers-api';
 import { type DisksReport, operations } from '#servers-api/operations';
 import { type Logger } from '#telemetry';
+import { lineageOf } from '#volumes/replicated';
 import { type BackupDetails } from '../../backups/backup-state';
 import { listOnServers } from '../../backups/list-on-servers';
 import { isInHistory, readOrigin } from '../../backups/restore-origin';
@@ -106,7 +107,7 @@ export class ReportsService {
   private async readVolumes(): Promise<VolumeList> {
     const [facts, disks] = await Promise.all([this.withApi(readClaimFacts), this.disks.get()]);
     return {
-      items: describeVolumes(facts, disks, systemClock.now()),
+      items: describeVolumes(facts, disks, systemClock.now(), lineageOf(this.local.self.recoveries?.at(-1))),
       unclaimed: findUnclaimedData(facts),
       retentionMs: this.local.config.options.deletedVolumeRetention,
     };

@@ -59,8 +59,13 @@ export function findNextCertificate({ servers, api }: Observations): ServerList[
 }
 
 /** The volumes that have a claim, sorted by it. */
-export function describeVolumes(facts: ClaimFacts, reports: DiskReports, now: number): Volume[] {
-  const surroundings = surroundingsIn(facts, now);
+export function describeVolumes(
+  facts: ClaimFacts,
+  reports: DiskReports,
+  now: number,
+  lineage: string | undefined,
+): Volume[] {
+  const surroundings = surroundingsIn(facts, now, lineage);
   const replicated = new Map(facts.replicatedVolumes.map((volume) => [volume.metadata.name, volume]));
   const nodes = Object.keys(facts.localRecords);
   const volumes = facts.claims.flatMap((claim): Volume[] => {

@@ -1,6 +1,9 @@
+import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { resources } from '#api';
 import { type ClusterAccess, type ObjectClient } from '#client';
-import { asAdministrator, readCredentials } from '#cluster';
+import { asAdministrator, readCredentials, serverDirectory } from '#cluster';
 import { genericServerResponse, systemClock } from '#machinery';
 import { PlanChangedError } from '#plans';
 import { ServersClient } from '#servers-api/client';
@@ -163,4 +166,38 @@ describe('of two commands at once', () => {
     await commands().act('volumes/accept-loss', 'shop/data', {});
     expect(readSpec().losses).toBeUndefined();
   });
+});
+
+describe('the list of volumes on a laptop', () => {
+  it('asks no server while all primaries are ready', async () => {
+    const listOnServer = jest.spyOn(ServersClient.prototype, 'list');
+    await commands().list();
+    expect(listOnServer).not.toHaveBeenCalled();
+  });
+
+  it("takes a server's diagnosis of an unavailable volume, because a recovery may have outdated its object", async () => {
+    editSpec({ primary: 'gone' });
+    const cause = { id: 'volume-being-compared' };
+    jest.spyOn(ServersClient.prototype, 'list').mockResolvedValue({ items: [{ volume: 'pv', cause }] });
+    expect((await commands().list()).volumes).toMatchObject([{ cause }]);
+  });
+
+  it('warns if no server confirms that a volume is unavailable', async () => {
+    editSpec({ primary: 'gone' });
+    jest.spyOn(ServersClient.prototype, 'list').mockRejectedValue(new Error('timed out'));
+    const warn = jest.fn();
+    const { volumes } = await new VolumeCommands({ warn } as never, { dataDir: '', context: 'prod' }).list();
+    expect(volumes).toMatchObject([{ isPrimaryReady: false }]);
+    expect(warn.mock.calls).toEqual([[expect.stringMatching(/timed out.*Check nestor status/)]]);
+  });
+});
+
+it("advises no command on a server while a volume's object is from before the last recovery", async () => {
+  editSpec({ primary: 'gone' });
+  using dataDir = mkdtempDisposableSync(join(tmpdir(), 'nestor-'));
+  const { server, serverFile } = serverDirectory(dataDir.path);
+  mkdirSync(server);
+  writeFileSync(serverFile, JSON.stringify({ recoveries: [{ id: 'r', version: '0.4.0' }] }));
+  const { volumes } = await new VolumeCommands({} as never, { dataDir: dataDir.path }).list();
+  expect(volumes).toMatchObject([{ cause: { id: 'volume-being-compared', steps: [] } }]);
 });

@@ -1,9 +1,15 @@
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { asAdministrator, readCredentials } from '#cluster';
-import { hasReason, UserError } from '#machinery';
+import { errorMessage, hasReason, UserError } from '#machinery';
 import { type PlanFlags } from '#plans';
-import { type ActionOptions, type Snapshot, type VolumeAction, type VolumeList } from '#servers-api';
+import {
+  type ActionOptions,
+  type Snapshot,
+  type VolumeAction,
+  type VolumeList,
+  type VolumeSummary,
+} from '#servers-api';
 import { ServersClient } from '#servers-api/client';
 import { replicatedVolumes } from '#volumes/replicated';
 import { parseClaim } from '../objects/claim-name';
@@ -57,7 +63,8 @@ export class VolumeCommands extends VolumeOperations {
   }
 
   override list(): ReturnType<VolumeOperations['list']> {
-    return this.orReadOnServer(super.list(), async (servers, namespace) => {
+    const direct = super.list().then(async (list) => ({ ...list, volumes: await this.confirmOutages(list.volumes) }));
+    return this.orReadOnServer(direct, async (servers, namespace) => {
       const { items, unclaimed } = await servers.list<VolumeList>('volumes', namespace, this.dialog.warn);
       const volumes = items
         .filter(({ kind }) => kind === 'replicated')
@@ -75,6 +82,27 @@ export class VolumeCommands extends VolumeOperations {
       if (volume === undefined) throw new UserError(`there is no claim ${namespace}/${name} with a replicated volume`);
       return [...volume.snapshots];
     });
+  }
+
+  /**
+   * Takes the diagnosis of unavailable volumes from a server. Only servers know of a recovery, after which a volume's object can name
+   * the wrong primary for some seconds.
+   */
+  private async confirmOutages(volumes: VolumeSummary[]): Promise<VolumeSummary[]> {
+    if (!this.isSelectedByKubeconfig() || volumes.every(({ isPrimaryReady }) => isPrimaryReady)) return volumes;
+    try {
+      const { servers } = await this.connectToServers();
+      const { items } = await servers.list<VolumeList>('volumes');
+      return volumes.map((summary) => {
+        const { cause, problem } = items.find(({ volume }) => volume === summary.volume) ?? summary;
+        return summary.isPrimaryReady ? summary : { ...summary, cause, problem };
+      });
+    } catch (error) {
+      this.dialog.warn(
+        `Warning: no server has confirmed these problems (${errorMessage(error)}). Check nestor status before you act on them.`,
+      );
+      return volumes;
+    }
   }
 
   /**

@@ -1,9 +1,16 @@
-import { type AdministratorOptions, asAdministrator } from '#cluster';
+import { existsSync } from 'node:fs';
+import {
+  type AdministratorOptions,
+  asAdministrator,
+  isLocalCluster,
+  readServerIdentity,
+  serverDirectory,
+} from '#cluster';
 import { formatKey, jsonEquals, systemClock } from '#machinery';
 import { type PlanFlags, runPlan } from '#plans';
 import { type UnclaimedData, type VolumeSummary } from '#servers-api';
 import { type Dialog } from '#terminal';
-import { type ReplicatedVolume } from '#volumes/replicated';
+import { lineageOf, type ReplicatedVolume } from '#volumes/replicated';
 import { summarizeVolumes, surroundingsIn } from '../summary';
 import { readClaimFacts } from '../unclaimed/read-claim-facts';
 import { findUnclaimedData } from '../unclaimed/unclaimed-data';
@@ -39,7 +46,7 @@ export class VolumeOperations {
   async list(): Promise<{ volumes: VolumeSummary[]; unclaimed: UnclaimedData[] }> {
     const facts = await asAdministrator(this.cluster, (client) => readClaimFacts(client));
     const live = facts.replicatedVolumes.filter(({ spec }) => !spec.isDeleted && spec.deletedAt === undefined);
-    const volumes = summarizeVolumes(live, surroundingsIn(facts, systemClock.now()));
+    const volumes = summarizeVolumes(live, surroundingsIn(facts, systemClock.now(), readLocalLineage(this.cluster)));
     return { volumes, unclaimed: findUnclaimedData(facts) };
   }
 
@@ -153,4 +160,11 @@ export class VolumeOperations {
 function claimName(text: string, defaultNamespace: string): string {
   const { namespace, name } = parseClaim(text, defaultNamespace);
   return formatKey(namespace, name);
+}
+
+/** The ID of the cluster's last recovery, if this machine is one of its servers. */
+function readLocalLineage(cluster: AdministratorOptions): string | undefined {
+  const directory = serverDirectory(cluster.dataDir);
+  if (!isLocalCluster(cluster) || !existsSync(directory.serverFile)) return undefined;
+  return lineageOf(readServerIdentity(directory).recoveries?.at(-1));
 }
