@@ -322,7 +322,7 @@ export const chineseClusterProblems = {
   'local-volume-missing': {
     summary: '该申领的本地卷已不在 {machine} 上，因此其 Pod 无法启动。',
     nextStep:
-      '如果该机器已重装或曾退出集群，其上的数据已丢失；否则请检查该卷所在的磁盘是否已挂载。从含有该卷的备份恢复之后，这些 Pod 会自行启动。如果没有任何备份含有该卷，请删除该申领，或创建 Pod 的 FailedMount 事件所指的目录，以空卷启动。',
+      '如果该机器已重装或曾退出集群，其上的数据已丢失；否则请检查该卷所在的磁盘是否已挂载。从含有该卷的备份恢复之后，这些 Pod 会自行启动。如果没有任何备份含有该卷，请删除该申领。如果想保留该申领并使用空卷，请启动其 Pod，再创建该 Pod 的 FailedMount 事件所指的目录。',
   },
   'volume-object-malformed': {
     summary: '该 {kind} 格式错误，Nestor 会忽略它。',

@@ -410,7 +410,7 @@ export const englishClusterProblems = {
   'local-volume-missing': {
     summary: "The claim's local volume is no longer on {machine}, so its pods cannot start.",
     nextStep:
-      "If the machine was reinstalled or has left the cluster, the data is gone from it. Otherwise check that the volume's disk is mounted. After a restore from a backup that has the volume, the pods start by themselves. If no backup has it, delete the claim, or start with an empty volume: create the directory that the pod's FailedMount event names.",
+      "If the machine was reinstalled or has left the cluster, the data is gone from it. Otherwise check that the volume's disk is mounted. After a restore from a backup that has the volume, the pods start by themselves. If no backup has it, delete the claim. To keep the claim with an empty volume instead, start its pod, and create the directory that the pod's FailedMount event names.",
     steps: ['fill-node-volumes'],
   },
   'volume-object-malformed': {

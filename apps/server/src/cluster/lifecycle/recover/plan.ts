@@ -129,7 +129,7 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
   if (intact !== undefined) {
     const message = intact.isServing
       ? `${intact.name} has newer data than a backup; run nestor server repair here`
-      : `${intact.name} reports an intact store, which would be newer than a backup. If it has just started, it may not have found its damage yet, so try again in a minute. Otherwise run nestor server recover there`;
+      : `${intact.name} has not reported a damaged store, so it may have newer data than a backup. If it has just started, it may not have found its damage yet, so try again in a minute. Otherwise run nestor server recover there`;
     return refuseWithPeers('newer-elsewhere', message, peers);
   }
   const outdated = findOutdatedPrimaries(self.name, facts);

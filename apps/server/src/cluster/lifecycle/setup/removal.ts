@@ -105,6 +105,7 @@ async function listScraps({ root }: ServerDirectory): Promise<string[]> {
  */
 export async function withSetupLock<T>({ root }: ServerDirectory, work: () => Promise<T>): Promise<T> {
   const mutex = await holdHostMutex(`server setup ${root}`);
-  if (mutex === undefined) throw new UserError(`another command is creating a server in ${root}`);
+  if (mutex === undefined)
+    throw new UserError(`another command is creating or changing the server in ${root}; wait until it has ended`);
   return work().finally(() => mutex.release());
 }
