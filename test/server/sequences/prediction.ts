@@ -39,8 +39,12 @@ export function isFeasible({ setup, steps }: Sequence): boolean {
   return setup.workers === 0 && !setup.hasOtherVolumes && !needsWeeklyRead;
 }
 
-export function withShortPauses(sequence: Sequence): Sequence {
-  return changeSteps(sequence, ({ seconds }) => ({ seconds: seconds > MAX_PAUSE ? MAX_PAUSE : seconds }));
+/** Shortens the pauses. Each plan is confirmed at once, because a real run answers a command's question as soon as it is asked. */
+export function adaptToRealServers(sequence: Sequence): Sequence {
+  return changeSteps(sequence, ({ seconds }) => ({
+    seconds: seconds > MAX_PAUSE ? MAX_PAUSE : seconds,
+    isAnsweredLate: false,
+  }));
 }
 
 /**
@@ -71,6 +75,8 @@ export async function predict(sequence: Sequence): Promise<Outcome> {
   ];
   const outcomes: Outcome[] = [];
   for (const variant of variants) outcomes.push(await runModel(variant));
+  // The real pod keeps writing during the first backup, so even a restore in the first step loses rows.
+  outcomes.push(await runModel(sequence, 5));
   const steps = sequence.steps.map((_, index) => common(outcomes.map((outcome) => outcome.steps[index]!)));
   return { ...common(outcomes), steps };
 }
@@ -95,7 +101,8 @@ function common<T extends object>(all: readonly T[]): Partial<T> {
   ) as Partial<T>;
 }
 
-async function runModel(sequence: Sequence): Promise<Outcome> {
+/** @param delaySeconds the time between the first backup and the first step */
+async function runModel(sequence: Sequence, delaySeconds = 0): Promise<Outcome> {
   const written = new Set<Write>();
   let hasKeptSnapshot = false;
   let logged = 0;
@@ -109,6 +116,7 @@ async function runModel(sequence: Sequence): Promise<Outcome> {
   });
   const { world } = simulation;
   await simulation.start();
+  if (delaySeconds > 0) await world.pass(delaySeconds);
   const steps: StepOutcome[] = [];
   for (const step of sequence.steps) {
     const { action } = step;

@@ -85,7 +85,9 @@ export class RealCluster {
       machines.isOn(host) ? machines.identity(host) !== undefined : this.servedAt.has(host),
     );
     if (role === 'primary') return used.filter((host) => host === primary);
-    if (role === 'standby') return used.filter((host) => host === this.volume?.spec.standbys[0]);
+    // A volume lists its standbys by name, and the real names may have another order than the model's.
+    const firstStandby = hosts.find((host) => this.volume?.spec.standbys.includes(host));
+    if (role === 'standby') return used.filter((host) => host === firstStandby);
     if (role === 'others') return used.filter((host) => host !== primary);
     return role === 'serving' ? [...this.serving] : used;
   }

@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import { Semaphore } from '#machinery';
 import { lengthFactor, seed } from '../../tools/run-settings';
 import { describeSequence, drawSequence, type Sequence } from '../../standalone/simulation/steps';
-import { isFeasible, type Outcome, predict, refusable, withShortPauses } from './prediction';
+import { isFeasible, type Outcome, predict, refusable, adaptToRealServers } from './prediction';
 import { RealCluster } from './real-cluster';
 import { RealRun } from './real-run';
 
@@ -33,9 +33,9 @@ async function drawCase(sequence: Sequence): Promise<Case> {
 
 async function chooseCases(): Promise<Case[]> {
   const cases: Case[] = [];
-  for (const one of SEEDS ?? []) cases.push(await drawCase(withShortPauses(drawSequence(one))));
+  for (const one of SEEDS ?? []) cases.push(await drawCase(adaptToRealServers(drawSequence(one))));
   for (let next = seed; cases.length < COUNT; next++) {
-    const sequence = withShortPauses(drawSequence(next));
+    const sequence = adaptToRealServers(drawSequence(next));
     const seconds = sequence.steps.reduce((sum, step) => sum + step.seconds, 0);
     if (!isFeasible(sequence) || sequence.setup.servers > 3 || seconds > MAX_SECONDS) continue;
     const drawn = await drawCase(sequence);

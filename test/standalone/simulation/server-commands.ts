@@ -287,14 +287,22 @@ export class ServerCommands {
     // The real command refuses a full pool.
     if (host.isFull) return;
     const cluster = host.cluster!;
-    const [{ state }, { data }, volume] = [cluster, this.backup!, `pvc-${this.world.now()}`];
+    const { state } = cluster;
+    const { data, state: saved } = this.backup!;
+    const volume = `pvc-${this.world.now()}`;
+    // The restored volume is of the same kind as the one in the backup. A local one returns to its machine, if that is still there.
+    const isLocal = saved.claim?.node !== undefined;
+    const former = this.world.hosts.find((one) => one.name === state.claim?.node && cluster.serves(one));
+    const home = isLocal ? (former ?? host) : host;
     cluster.releaseClaim();
-    cluster.bindClaim(volume);
+    cluster.bindClaim(volume, isLocal ? home.name : undefined);
     this.restoredVolumes.add(volume);
     Object.assign(state, { migration: undefined, isScaledDown: false });
-    host.localVolumes.set(volume, { data });
-    const persistent = newPersistentVolume(volume, {}, this.world.parameters);
-    cluster.writeVolume(newReplicatedVolume(persistent, { claim: CLAIM, primary: host.name }));
+    home.localVolumes.set(volume, { data });
+    if (!isLocal) {
+      const persistent = newPersistentVolume(volume, {}, this.world.parameters);
+      cluster.writeVolume(newReplicatedVolume(persistent, { claim: CLAIM, primary: host.name }));
+    }
     cluster.visible.excuse(() => true);
     cluster.visible.acceptLosses();
   }
