@@ -102,7 +102,7 @@ function common<T extends object>(all: readonly T[]): Partial<T> {
 }
 
 /** @param delaySeconds the time between the first backup and the first step */
-async function runModel(sequence: Sequence, delaySeconds = 0): Promise<Outcome> {
+async function runModel(sequence: Sequence, delaySeconds: Step['seconds'] = 0): Promise<Outcome> {
   const written = new Set<Write>();
   let hasKeptSnapshot = false;
   let logged = 0;
