@@ -32,7 +32,7 @@ export interface VolumeSurroundings {
   readonly now: number;
   /** The names of the servers that have a pool. Without them, a missing standby is blamed on the room in the pools. */
   readonly pools?: readonly string[];
-  /** The ID of the cluster's last recovery. If it is undefined, a volume's object is trusted even if it predates a recovery. */
+  /** The ID of the last `nestor server recover`. A ReplicatedVolume with another ID may name an outdated primary. Undefined skips that check. */
   readonly lineage: string | undefined;
   /** Returns the URL of the backup from which to restore a claim. Without it, the user has to fill in a backup. */
   readonly findBackup?: (claim: string) => string;

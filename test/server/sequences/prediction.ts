@@ -75,7 +75,7 @@ export async function predict(sequence: Sequence): Promise<Outcome> {
   ];
   const outcomes: Outcome[] = [];
   for (const variant of variants) outcomes.push(await runModel(variant));
-  // The real pod keeps writing during the first backup, so even a restore in the first step loses rows.
+  // A real backup takes seconds, and PostgreSQL gets rows meanwhile. This variant also writes between the initial backup and the first step.
   outcomes.push(await runModel(sequence, 5));
   const steps = sequence.steps.map((_, index) => common(outcomes.map((outcome) => outcome.steps[index]!)));
   return { ...common(outcomes), steps };

@@ -248,7 +248,7 @@ export class RealAdministrator {
     else await this.type(host, `nestor server repair --from ${ServersLab.ipOf(client)}`);
   }
 
-  /** Wipes all machines, and restores the cluster on `target`. If `target` was no server when the backup was taken, it uses the first machine that was, as the simulation does. */
+  /** Wipes all machines, and restores the cluster on `target`. If the backup does not list `target` as a server, the backup's first server is used, as in the simulation. */
   private async restore(target: string | undefined, isAlone: boolean): Promise<void> {
     const { machines, ledger, database, hosts } = this.cluster;
     const { file, time, servers } = this.backup!;

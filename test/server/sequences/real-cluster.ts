@@ -85,7 +85,7 @@ export class RealCluster {
       machines.isOn(host) ? machines.identity(host) !== undefined : this.servedAt.has(host),
     );
     if (role === 'primary') return used.filter((host) => host === primary);
-    // A volume lists its standbys by name, and the real names may have another order than the model's.
+    // The simulation picks its first standby. `spec.standbys` is sorted by the real host names, so search `hosts`, which is in the simulation's order.
     const firstStandby = hosts.find((host) => this.volume?.spec.standbys.includes(host));
     if (role === 'standby') return used.filter((host) => host === firstStandby);
     if (role === 'others') return used.filter((host) => host !== primary);

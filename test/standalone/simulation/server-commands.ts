@@ -290,7 +290,7 @@ export class ServerCommands {
     const { state } = cluster;
     const { data, state: saved } = this.backup!;
     const volume = `pvc-${this.world.now()}`;
-    // The restored volume is of the same kind as the one in the backup. A local one returns to its machine, if that is still there.
+    // As in the real command, a local volume is restored as a local one: on its previous node if that is up, and otherwise on `host`.
     const isLocal = saved.claim?.node !== undefined;
     const former = this.world.hosts.find((one) => one.name === state.claim?.node && cluster.serves(one));
     const home = isLocal ? (former ?? host) : host;

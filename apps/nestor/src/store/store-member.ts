@@ -3,7 +3,7 @@ import { pollUntil, systemClock, UserError } from '#machinery';
 import { StoreError, type StoreMember, type StoreOperator } from '#store';
 import { alignColumns, type OutputOptions, printJson } from '#terminal';
 
-/** Long enough for the election that follows the removal of a leader. */
+/** If the removed member was the Raft leader, the others respond only after an election. This limit leaves time for that. */
 const CONFIRM_REMOVAL = { timeoutMs: 15_000, intervalMs: 200 };
 
 /** Formats a member ID in hexadecimal, like etcdctl. */
@@ -53,7 +53,7 @@ export async function removeMember(which: string, options: StoreConnectionOption
   });
 }
 
-/** Removes a store member. If that member is the Raft leader, it may exit before it responds, so a lost response is checked against the member list. */
+/** Removes a store member. A Raft leader that removes itself may exit before it responds. So if the connection breaks, this lists the members to see whether the removal succeeded. */
 export async function removeAndConfirm(operator: StoreOperator, id: bigint): Promise<void> {
   try {
     await operator.memberRemove(id);

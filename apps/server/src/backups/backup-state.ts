@@ -24,7 +24,7 @@ import { type ReadCycle } from './restic/read-cycle';
 /** What all servers know about backups. Written under the lock of backups. */
 export interface BackupState {
   readonly last?: BackupSummary;
-  /** True if newer backups than `last` may exist, because `recover --from-backup` has rolled this record back along with the store. Derived, not stored. */
+  /** True if `last` may be outdated: `recover --from-backup` has restored an old copy of the store, which does not list later backups. Computed by `readState`. */
   readonly mayLackBackups?: boolean;
   /** Whether `last` has gone to a `backupLocation` on the disk of its server's data directory. */
   readonly isOnOwnDisk?: boolean;

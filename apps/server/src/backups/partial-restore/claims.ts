@@ -391,6 +391,7 @@ export async function checkUnused(
   const users = pods.filter(({ spec }) => nodes.has(spec?.nodeName));
   const isReady = (node = ''): boolean => isConditionTrue(nodes.get(node)?.status, 'Ready');
   const object = (await listReplicatedVolumes(client)).find(({ metadata }) => metadata.name === volume?.name);
+  // Only the problem's `reason` is used here, and it does not depend on the recovery ID.
   const surroundings = { isReady, now: systemClock.now(), lineage: undefined };
   const isLost = object && findVolumeProblems(object, surroundings)[0]?.reason === 'PrimaryLost';
   const user = users

@@ -43,7 +43,10 @@ export class ClusterFacts {
     return { machine, logFile: join(logs, `${process}.log`) };
   }
 
-  /** The URL of the cluster's last backup, or a placeholder if that is unknown, on the disk of a silent server, or lacks one of the claims' volumes. */
+  /**
+   * The URL of the last backup, for a restore command that the status suggests. Returns the placeholder `<backup>` if the last backup
+   * is unknown, is on the disk of an unreachable server, or lacks the volume of one of these PVCs.
+   */
   findLastBackup(claims: readonly string[]): string {
     const states = this.reports.map((report) => readBackups(report, 'backup'));
     if (states.some(({ mayLackBackups }) => mayLackBackups)) return '<backup>';

@@ -12,7 +12,7 @@ export function listAwaitedMachines(facts: ClusterFacts, { nodes }: ApiObjects):
   return [...new Set([...withNode.map(({ name }) => name), ...withoutNode])].sort();
 }
 
-/** The nodes whose volume data has been restored from a backup onto a server, but has not been transferred to them yet. */
+/** A cluster restore first unpacks all volumes on one server, which then sends them to their nodes. Returns the nodes that still wait for their volumes. */
 export function listReceivingMachines({ reports }: ClusterFacts): string[] {
   return reports.flatMap((report) => readRestore(report).holdsFor ?? []);
 }

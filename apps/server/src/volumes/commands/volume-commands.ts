@@ -85,8 +85,8 @@ export class VolumeCommands extends VolumeOperations {
   }
 
   /**
-   * Takes the diagnosis of unavailable volumes from a server. Only servers know of a recovery, after which a volume's object can name
-   * the wrong primary for some seconds.
+   * Asks a server to diagnose the volumes whose primary is not ready. For some seconds after `nestor server recover`, a ReplicatedVolume
+   * can name an outdated primary. A server can detect that, because it has the recovery's ID on its disk. A remote client cannot.
    */
   private async confirmOutages(volumes: VolumeSummary[]): Promise<VolumeSummary[]> {
     if (!this.isSelectedByKubeconfig() || volumes.every(({ isPrimaryReady }) => isPrimaryReady)) return volumes;

@@ -162,7 +162,7 @@ function claimName(text: string, defaultNamespace: string): string {
   return formatKey(namespace, name);
 }
 
-/** The ID of the cluster's last recovery, if this machine is one of its servers. */
+/** Reads the ID of the last `nestor server recover` from this server's disk. Undefined if there was none, or if the command does not run on a server. */
 function readLocalLineage(cluster: AdministratorOptions): string | undefined {
   const directory = serverDirectory(cluster.dataDir);
   if (!isLocalCluster(cluster) || !existsSync(directory.serverFile)) return undefined;
