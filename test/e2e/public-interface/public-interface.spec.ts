@@ -33,9 +33,7 @@ function compare(released: string, current: string, notes = ''): string[] {
 it(
   `keeps the public interface of ${RELEASED}`,
   async () => {
-    const sections = readFileSync(join(root, 'docs/reference/upgrades.md'), 'utf8').split(/^## /m);
-    const headings = [`From ${RELEASED} `, `What else changes from ${RELEASED} `];
-    const notes = sections.filter((section) => headings.some((heading) => section.startsWith(heading))).join('');
+    const [notes] = readFileSync(join(root, 'CHANGELOG.md'), 'utf8').split(`\n## ${RELEASED}\n`);
     const released = readFileSync(join(__dirname, 'released.txt'), 'utf8');
     const current = await extractCurrentInterface();
     expect(compare(released, current, notes).sort()).toEqual(Object.keys(HARMLESS).sort());
