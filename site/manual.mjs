@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { parsePage, renderPage } from './markdown.mjs';
 
-const TOP_PAGES = ['README.md', 'CONTRIBUTING.md', 'SECURITY.md'];
+const TOP_PAGES = ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md'];
 const EXTERNAL = /^([a-z][a-z\d+.-]*:|\/\/)/i;
 const PICTURE = /\.(png|svg|gif|jpe?g|webp)$/i;
 

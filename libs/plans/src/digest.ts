@@ -3,8 +3,8 @@ import { isObject } from '#machinery';
 import { type Plan } from './plan';
 
 /** Identifies what a person confirms. Two plans have the same digest if they differ only in `notes` and in a command's own fields. */
-export function digestPlan({ kind, lines, deletes, keeps, loses, unknown, reliesOn, question }: Plan): string {
-  const confirmed = [kind, lines, deletes, keeps, loses, unknown, reliesOn, question];
+export function digestPlan({ kind, lines, risks, deletes, keeps, loses, unknown, reliesOn, question }: Plan): string {
+  const confirmed = [kind, lines, deletes, keeps, loses, unknown, reliesOn, question, ...(risks ?? [])];
   return createHash('sha256').update(JSON.stringify(confirmed, toCanonical)).digest('hex');
 }
 

@@ -1,4 +1,5 @@
 import { UserError } from '#machinery';
+import { type Risk } from './risk';
 
 /** Something that a plan deletes or replaces. */
 export interface Deletion {
@@ -18,6 +19,8 @@ export interface Plan {
   readonly lines: readonly string[];
   /** Sentences that can change while the plan stays the same, such as the age of a copy, or the error of a connection. */
   readonly notes?: readonly string[];
+  /** A terminal asks about these. Otherwise the command is refused, unless `--accept` names each of them. */
+  readonly risks?: readonly Risk[];
   readonly deletes?: readonly Deletion[];
   readonly keeps?: readonly string[];
   /** What may be missing afterwards, although the command does not delete it. */

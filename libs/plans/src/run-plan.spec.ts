@@ -1,5 +1,6 @@
 import { digestPlan } from './digest';
 import { type Plan, type Refusal, refuse } from './plan';
+import { nameRisk, RisksNotAcceptedError } from './risk';
 import { NotConfirmedError, PlanChangedError, type PlanDialog, type PlanFlags, runPlan } from './run-plan';
 
 const plan: Plan = {
@@ -103,4 +104,47 @@ it('gives the same digest for any order of keys, and takes bigints', () => {
   const digest = (reliesOn: object): string => digestPlan({ ...plan, reliesOn });
   expect(digest({ a: 1n, b: 2 })).toBe(digest({ b: 2, a: 1n }));
   expect(digest({ a: 1n })).not.toBe(digest({ a: 2n }));
+});
+
+describe('a plan with risks', () => {
+  const removal = { name: 'remove-service:worker', harm: 'worker is removed', safeWay: 'Merge it first' };
+  const secret = { name: 'old-secret:TOKEN', harm: 'TOKEN gets an earlier value' };
+  const risky: Plan = { kind: 'up', lines: ['Deploys.'], risks: [removal, secret] };
+
+  it.each<[string, PlanFlags, Partial<PlanDialog>]>([
+    ['without a terminal', {}, {}],
+    ['with --yes', { yes: true }, {}],
+    ['with --yes on a terminal', { yes: true }, terminal],
+    ['if --accept names only the kind', { accept: ['remove-service', 'old-secret'] }, {}],
+    ['if the person says no', {}, { ...terminal, confirm: async () => false }],
+  ])('is refused %s', async (_, flags, dialog) => {
+    await expect(run([{ ...risky, asksScripts: true }], flags, dialog)).rejects.toThrow(RisksNotAcceptedError);
+    expect([asked, applied]).toEqual([[], []]);
+  });
+
+  it('names the flag for each risk that is still open', async () => {
+    await expect(run([risky], { accept: [secret.name] })).rejects.toThrow(
+      'nothing was changed, because the plan has a risk:\n  - worker is removed.\n    Merge it first.\n    To accept this, add --accept remove-service:worker',
+    );
+  });
+
+  it('is printed, and applied without a question, if each risk is accepted', async () => {
+    await run([risky], { accept: [removal.name, secret.name] }, terminal, true);
+    expect([asked, applied]).toEqual([[], [risky]]);
+    expect(said.join()).toContain('Risks:\n  - worker is removed. Merge it first. (--accept remove-service:worker)');
+  });
+
+  it('is applied after a yes on a terminal', async () => {
+    await run([risky, risky], {}, terminal);
+    expect([asked, applied]).toEqual([['Accept these risks?'], [risky]]);
+  });
+
+  it('is not applied if a risk has appeared since the question', async () => {
+    await expect(run([{ ...risky, risks: [removal] }, risky], {}, terminal)).rejects.toThrow(PlanChangedError);
+    expect(applied).toEqual([]);
+  });
+
+  it('has names that are safe to paste into a shell', () => {
+    expect(nameRisk('old-secret', 'web', '$(id) x')).toBe('old-secret:web.__id__x');
+  });
 });

@@ -2,6 +2,7 @@ import { UserError } from '#machinery';
 import { digestPlan } from './digest';
 import { formatPlan } from './format-plan';
 import { type Plan, type Refusal, unlessRefused } from './plan';
+import { RisksNotAcceptedError, selectUnaccepted } from './risk';
 
 export interface PlanDialog {
   readonly say: (text: string) => void;
@@ -14,8 +15,10 @@ export interface PlanDialog {
 
 export interface PlanFlags {
   readonly dryRun?: boolean;
-  /** Applies the plan without a question. */
+  /** Applies the plan without a question. It accepts no risk. */
   readonly yes?: boolean;
+  /** The names of the risks that the user accepts. */
+  readonly accept?: readonly string[];
   /** The digest of the plan that a person has confirmed after a dry run. No other plan is applied. */
   readonly planDigest?: string;
 }
@@ -28,7 +31,7 @@ interface PlannedCommand<Facts, Outcome, Result> {
   readonly apply: (plan: Exclude<Outcome, Refusal>, facts: Facts) => Promise<Result>;
   /** `apply` sends the plan's digest to a server, which plans again. So `collect` is called only once. */
   readonly isCheckedByServer?: boolean;
-  /** Scripts may compare this command's whole output. So only a plan with a question is printed, and only on a terminal or with `yes`. */
+  /** Scripts may compare this command's whole output. So only a plan with risks is printed, and one with a question on a terminal or with `yes`. */
   readonly isQuiet?: boolean | ((plan: Plan) => boolean);
 }
 
@@ -54,7 +57,7 @@ export class PlanChangedError extends UserError {
 /**
  * Prints a command's plan, has it confirmed, and applies it.
  * @returns the result of `apply`, or undefined after a dry run
- * @throws UserError for a refusal, NotConfirmedError, PlanChangedError. Nothing has been changed then
+ * @throws UserError for a refusal, NotConfirmedError, RisksNotAcceptedError, PlanChangedError. Nothing has been changed then
  */
 export async function runPlan<Facts, Outcome extends Plan | Refusal, Result>(
   dialog: PlanDialog,
@@ -72,11 +75,17 @@ export async function runPlan<Facts, Outcome extends Plan | Refusal, Result>(
     requireSamePlan(dialog, flags.planDigest, shown);
     return command.apply(plan, facts);
   }
-  const isForPerson = shown.question !== undefined && (dialog.isInteractive || flags.yes);
+  const { risks = [] } = shown;
+  const openRisks = selectUnaccepted(risks, flags.accept);
+  // An answer in a pipe is like --yes: its author has not seen the risk.
+  const asksPerson = dialog.isInteractive === true && flags.yes !== true;
+  if (openRisks.length > 0 && !asksPerson) throw new RisksNotAcceptedError(openRisks);
+  const isForPerson = risks.length > 0 || (shown.question !== undefined && (dialog.isInteractive || flags.yes));
   const isQuiet = typeof command.isQuiet === 'function' ? command.isQuiet(shown) : command.isQuiet;
   if (!isQuiet || isForPerson) dialog.say(formatPlan(shown));
-  if (shown.question === undefined || !willAsk(dialog, flags, shown)) return command.apply(plan, facts);
-  if (!(await dialog.confirm(shown.question))) throw new NotConfirmedError();
+  const question = chooseQuestion({ ...shown, risks: openRisks });
+  if (question === undefined || !willAsk(dialog, flags, shown)) return command.apply(plan, facts);
+  if (!(await dialog.confirm(question))) throw openRisks.length > 0 ? new RisksNotAcceptedError(openRisks) : new NotConfirmedError();
   if (command.isCheckedByServer) return command.apply(plan, facts);
   // The question may have been open for hours.
   const currentFacts = await command.collect();
@@ -95,8 +104,13 @@ export function willAsk(dialog: PlanDialog, flags: PlanFlags, { asksScripts }: P
 /** Call it directly only for a dry run that cannot plan further, because the real run would first finish an interrupted command. */
 export function printDryRun(dialog: PlanDialog, plan: Plan): void {
   dialog.say(formatPlan(plan));
-  dialog.offer?.(digestPlan(plan), plan.question);
+  dialog.offer?.(digestPlan(plan), chooseQuestion(plan));
   dialog.say('This was a dry run. Nothing was changed.');
+}
+
+function chooseQuestion({ question, risks = [] }: Plan): string | undefined {
+  if (risks.length === 0) return question;
+  return question ?? `Accept ${risks.length === 1 ? 'this risk' : 'these risks'}?`;
 }
 
 function requireSamePlan(dialog: PlanDialog, confirmedDigest: string, current: Plan): void {

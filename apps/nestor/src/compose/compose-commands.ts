@@ -2,12 +2,14 @@ import { constants } from 'node:os';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { durationMs } from '#machinery';
 import type { ClusterOptions } from '../../../compose';
-import { dataDir, outputOption, withPlanOptions } from '../options/common-options';
+import { acceptOption, dataDir, outputOption, withPlanOptions } from '../options/common-options';
 import { integer, repeated, seconds } from '../options/parsers';
 import { addEquivalents } from './equivalents';
 
 /** The commands without `--output json`. `up` declares its own. */
 const withoutJson = ['up', 'cp', 'import-volumes', 'releases', 'cancel', 'rollback'];
+/** The commands whose plans can have risks. */
+const withRisks = ['up', 'down', 'rm', 'run', 'watch', 'rollback', 'import-volumes'];
 
 /** Adds `nestor compose`, whose commands and flags are those of `docker compose`. */
 export function addComposeCommands(root: Command): void {
@@ -24,6 +26,7 @@ export function addComposeCommands(root: Command): void {
   const onCluster = (name: string): Command => {
     const command = addClusterOptions(addProjectOptions(compose.command(name)));
     if (!withoutJson.includes(name)) command.addOption(outputOption());
+    if (withRisks.includes(name)) command.addOption(acceptOption());
     return name === 'ls' ? command : addCopyOptions(command);
   };
   withPlanOptions(addClusterOptions(compose.command('prune')))
