@@ -7,7 +7,7 @@ export {
   type ComposeOptions,
   namespaceOf,
   projectOptionsOf,
-  warningPrinter,
+  notePrinter,
   withProjectErrors,
 } from './src/options';
 export { selectNamespace, selectProject } from './src/selection';

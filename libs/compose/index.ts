@@ -28,6 +28,6 @@ export { loadProject } from './src/load/load-project';
 export { locateDirectory, locateFiles, type ProjectCopy, projectNameOf, type ProjectOptions } from './src/load/locate';
 export { overrideService } from './src/load/service-flags';
 export { suggestion } from './src/load/shapes';
-export { ComposeError, positionOf, throwAll, type Warn } from './src/problems';
-export { asUserError, groupWarnings } from './src/report-problems';
+export { ComposeError, positionOf, throwAll, type Note } from './src/problems';
+export { asUserError, groupNotes } from './src/report-problems';
 export { dependenciesOf, isReplicated, networkOwnerOf, networksOf, type Project } from './src/project';

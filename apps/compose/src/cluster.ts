@@ -15,13 +15,13 @@ import { ApiError, errorMessage, hasReason, UserError } from '#machinery';
 import { ChildExit, terminalReporter } from '#terminal';
 import { adviseOnRole, completeAdvice } from './advice';
 import { LocalCopyHost } from './copy-host';
-import { type ClusterOptions, warningPrinter } from './options';
+import { type ClusterOptions, notePrinter } from './options';
 
 /** Calls `use` with the cluster that the options select. Errors of the API become messages for the user. */
 export async function withCluster<T>(options: ClusterOptions, use: (cluster: Cluster) => Promise<T>): Promise<T> {
   const { access, directory } = await selectCluster(options);
-  const warn = warningPrinter();
-  const onWarning = (text: string): void => warn(undefined, text);
+  const note = notePrinter();
+  const onWarning = (text: string): void => note(undefined, text);
   // On this machine, another TLS handshake takes longer than waiting for a free connection.
   const connections = directory && 2;
   const client = createKubeconfigClient(access, {

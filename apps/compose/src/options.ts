@@ -1,4 +1,4 @@
-import { asUserError, groupWarnings, objectName, type ProjectOptions, type Warn } from '#compose';
+import { asUserError, groupNotes, objectName, type ProjectOptions, type Note } from '#compose';
 
 /** The flags that all `nestor compose` commands have. */
 export interface ComposeOptions {
@@ -18,17 +18,17 @@ export interface ClusterOptions extends ComposeOptions {
   readonly copy?: string | false;
 }
 
-export function projectOptionsOf(options: ComposeOptions, warn: Warn = warningPrinter()): ProjectOptions {
+export function projectOptionsOf(options: ComposeOptions, note: Note = notePrinter()): ProjectOptions {
   const { file: files, projectName, projectDirectory, envFile: envFiles, profile: profiles } = options;
-  return { cwd: process.cwd(), env: process.env, files, projectName, projectDirectory, envFiles, profiles, warn };
+  return { cwd: process.cwd(), env: process.env, files, projectName, projectDirectory, envFiles, profiles, note };
 }
 
 export function namespaceOf(project: string, { namespace }: ComposeOptions): string {
   return namespace ?? objectName(project);
 }
 
-export function warningPrinter(): Warn {
-  return groupWarnings((line) => console.error(line));
+export function notePrinter(): Note {
+  return groupNotes((line) => console.error(line));
 }
 
 /** Runs `work`, and turns a mistake in the project into a message with file and line. */

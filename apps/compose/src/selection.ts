@@ -1,5 +1,5 @@
 // Which project a command means: the one of its files, or a copy of it.
-import { objectName, type ProjectOptions, type Warn } from '#compose';
+import { objectName, type ProjectOptions, type Note } from '#compose';
 import { type CopyRecord, describeNewCopy, findCopy, namespaceOfCopy, ProjectObjects } from '#compose/engine';
 import { systemClock, UserError } from '#machinery';
 import { findLocalCluster, withCluster } from './cluster';
@@ -15,14 +15,14 @@ interface Purpose {
   readonly starts?: boolean;
   /** Whether a copy without a record is an error. `down` accepts one, so that it can be repeated. */
   readonly mustExist?: boolean;
-  readonly warn?: Warn;
+  readonly note?: Note;
 }
 
 export async function selectProject(
   options: ClusterOptions,
-  { starts, mustExist, warn }: Purpose = {},
+  { starts, mustExist, note }: Purpose = {},
 ): Promise<Selection> {
-  const source = projectOptionsOf(options, warn);
+  const source = projectOptionsOf(options, note);
   const host = (await findLocalCluster(options))?.copies;
   const { copy: name, namespace } = options;
   if (name && host === undefined)

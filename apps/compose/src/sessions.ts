@@ -1,5 +1,5 @@
 // Opens the engine's session for each kind of command.
-import { findUnreadableFiles, loadProject, type Project, projectNameOf, type Warn } from '#compose';
+import { findUnreadableFiles, loadProject, type Project, projectNameOf, type Note } from '#compose';
 import * as engine from '#compose/engine';
 import { systemClock, UserError } from '#machinery';
 import { type PlanFlags } from '#plans';
@@ -19,7 +19,7 @@ export interface StartOptions extends ClusterOptions, PlanFlags {
 /** For commands that need only the project's name. */
 export function withRunningProject<T>(options: ClusterOptions, use: Use<T>): Promise<T> {
   return withProjectErrors(async () => {
-    const selection = await selectProject(options, { mustExist: true, warn: () => undefined });
+    const selection = await selectProject(options, { mustExist: true, note: () => undefined });
     return withSession(options, selection, { name: projectNameOf(selection.source) }, use);
   });
 }
@@ -50,13 +50,13 @@ export function withStartedProject(
     return project;
   };
   return withProjectErrors(async () => {
-    await offerCluster(options, async () => void load(await selectProject(options, { warn: () => undefined })));
+    await offerCluster(options, async () => void load(await selectProject(options, { note: () => undefined })));
     const selection = await selectProject(options, { starts: true });
     if (options.emptyVolumes === true && selection.copy === undefined)
       throw new UserError('--empty-volumes is for a new copy; add --copy NAME');
     const project = load(selection);
     if (project.selected.length === 0)
-      return selection.source.warn(undefined, 'all services have profiles; select one with --profile');
+      return selection.source.note(undefined, 'all services have profiles; select one with --profile');
     const offered = await withSession(options, selection, project, async (session) => {
       const asks = session.cluster.local?.copies && selection.copy === undefined && options.copy !== false;
       const name = asks ? await engine.confirmWorktree(session, project, options) : undefined;
@@ -95,15 +95,15 @@ function withSession<T>(
       objects: new engine.ProjectObjects(cluster.client, systemClock, name, namespace, names, files),
       source,
       copy,
-      reporter: reporterFor(source.warn, options),
+      reporter: reporterFor(source.note, options),
       prompt: nonBlockingDialog,
       onRelease: (advice) => adviseOnInterruption(advice, options),
     });
   });
 }
 
-export function reporterFor(print: Warn, options: ClusterOptions): engine.Reporter {
+export function reporterFor(print: Note, options: ClusterOptions): engine.Reporter {
   const say = (text: string): void => terminalReporter.say(completeAdvice(text, options));
-  const warn: Warn = (position, text) => print(position, completeAdvice(text, options));
-  return { ...terminalReporter, say, warn, stdout: process.stdout, stderr: process.stderr };
+  const note: Note = (position, text) => print(position, completeAdvice(text, options));
+  return { ...terminalReporter, say, note, stdout: process.stdout, stderr: process.stderr };
 }

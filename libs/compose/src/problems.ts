@@ -3,8 +3,8 @@ export interface Position {
   readonly line: number;
 }
 
-/** Reports something that does not work as in Docker, although the project can run. */
-export type Warn = (position: Position | undefined, message: string) => void;
+/** Reports something that harms nobody who does not read it. What does harm is a `ComposeError`, or a risk of the plan. */
+export type Note = (position: Position | undefined, message: string) => void;
 
 /** The project is invalid, or cannot run on Kubernetes. */
 export class ComposeError extends Error {

@@ -5,7 +5,7 @@ import { type Target } from './convert/context';
 import { convertProject, type Plan } from './convert/convert-project';
 import { loadProject } from './load/load-project';
 import { type ProjectOptions } from './load/locate';
-import { ComposeError, type Position, type Warn } from './problems';
+import { ComposeError, type Position, type Note } from './problems';
 import { type Project } from './project';
 
 export const anyCluster: Target = { namespace: 'shop', isManaged: false };
@@ -38,14 +38,14 @@ export function withFiles<T>(files: Files, use: (directory: string) => T): T {
 function withProject<T>(
   files: Files,
   options: Options,
-  use: (project: Project, warn: Warn) => T,
+  use: (project: Project, note: Note) => T,
 ): T & { warnings: string[] } {
   const warnings: string[] = [];
-  const warn: Warn = (position, message) => void warnings.push(shown(position, message));
+  const note: Note = (position, message) => void warnings.push(shown(position, message));
   try {
     return withFiles(files, (directory) => {
       const cwd = join(directory, options.cwd ?? '');
-      return { ...use(loadProject({ env: {}, ...options, cwd, warn }, options.services), warn), warnings };
+      return { ...use(loadProject({ env: {}, ...options, cwd, note }, options.services), note), warnings };
     });
   } catch (error) {
     throw error instanceof ComposeError ? new Error(shown(error.position, error.message)) : error;
@@ -57,7 +57,7 @@ export function load(files: Files, options: Options = {}): Project & { warnings:
 }
 
 export function convert(files: Files, target = localCluster): Plan & { warnings: string[] } {
-  return withProject(files, {}, (project, warn) => convertProject({ project, target, warn }));
+  return withProject(files, {}, (project, note) => convertProject({ project, target, note }));
 }
 
 /** A file with the service `web`, whose further keys start at line 4. */

@@ -1,19 +1,19 @@
-// Puts the warnings and errors of a project into words, with file and line.
+// Puts the notes and errors of a project into words, with file and line.
 import { relative } from 'node:path';
 import { appendTo, terminalText, UserError } from '#machinery';
-import { ComposeError, type Position, type Warn } from './problems';
+import { ComposeError, type Position, type Note } from './problems';
 
-/** The name that a warning is about. It affects only the layout. */
+/** The name that a note is about. It affects only the layout. */
 const subjectPattern = /(?<=^(?:services|networks|volumes|configs|secrets)\.|^the variable )[\w-]+/;
 
-/** Prints each warning once. Warnings of one synchronous step that differ only in their service or variable share a line. */
-export function groupWarnings(print: (line: string) => void): Warn {
+/** Prints each note once. Notes of one synchronous step that differ only in their service or variable share a line. */
+export function groupNotes(print: (line: string) => void): Note {
   const seen = new Set<string>();
   const groups = new Map<string, { position?: Position; message: string; subject: string }[]>();
   const flush = (): void => {
     for (const [first, ...others] of groups.values()) {
       const also = others.length === 0 ? '' : ` (also: ${others.map(({ subject }) => subject).join(', ')})`;
-      print(`Warning: ${located(first?.position, `${first?.message}${also}`)}`);
+      print(`Note: ${located(first?.position, `${first?.message}${also}`)}`);
     }
     groups.clear();
   };

@@ -33,6 +33,10 @@ export class RisksNotAcceptedError extends UserError {
 }
 
 function formatRefusedRisk({ name, harm, safeWay, flag = `--accept ${name}` }: Risk): string {
-  const lines = [`  - ${harm}.`, ...(safeWay === undefined ? [] : [`    ${safeWay}.`]), `    To accept this, add ${flag}`];
+  const lines = [
+    `  - ${harm}.`,
+    ...(safeWay === undefined ? [] : [`    ${safeWay}.`]),
+    `    To accept this, add ${flag}`,
+  ];
   return lines.map((line) => terminalText(line)).join('\n');
 }

@@ -85,7 +85,8 @@ export async function runPlan<Facts, Outcome extends Plan | Refusal, Result>(
   if (!isQuiet || isForPerson) dialog.say(formatPlan(shown));
   const question = chooseQuestion({ ...shown, risks: openRisks });
   if (question === undefined || !willAsk(dialog, flags, shown)) return command.apply(plan, facts);
-  if (!(await dialog.confirm(question))) throw openRisks.length > 0 ? new RisksNotAcceptedError(openRisks) : new NotConfirmedError();
+  if (!(await dialog.confirm(question)))
+    throw openRisks.length > 0 ? new RisksNotAcceptedError(openRisks) : new NotConfirmedError();
   if (command.isCheckedByServer) return command.apply(plan, facts);
   // The question may have been open for hours.
   const currentFacts = await command.collect();

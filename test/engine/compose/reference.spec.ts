@@ -16,7 +16,7 @@ describe('the loader', () => {
     const cwd = join(__dirname, 'projects', name);
     const flags = Object.entries({ file: files, 'env-file': envFiles, profile: profiles });
     const args = flags.flatMap(([flag, values]) => values.map((value) => `--${flag}=${value}`));
-    const project = loadProject({ cwd, env, files, envFiles, profiles, warn: () => undefined });
+    const project = loadProject({ cwd, env, files, envFiles, profiles, note: () => undefined });
     const [ours, theirs] = comparable(project, referenceConfig(cwd, args, env));
     expect(ours).toEqual(theirs);
     // What `config` prints means the same to Docker as the files do.

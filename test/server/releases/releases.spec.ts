@@ -153,7 +153,7 @@ describe('releases on a server', () => {
     expect(await lab.compose('ann', 'up', cache('1'))).toContain('(healthy)');
     await lab.compose('ann', 'exec -T cache cp /version /data/kept');
     await lab.upload('cache', config, 'second');
-    expect(await lab.compose('ann', 'up', cache('2'))).not.toContain('Warning');
+    expect(await lab.compose('ann', 'up', cache('2'))).not.toContain('Note');
     expect(await lab.compose('ann', 'exec -T cache cat /data/kept')).toBe('cache');
     const before = await lab.as('ann', 'kubectl get releases -o name');
     expect(await lab.compose('ann', 'up', cache('2'))).toContain('Service cache unchanged');
@@ -200,7 +200,7 @@ describe('releases on a server', () => {
         expect(await readVersions()).toEqual(ids.slice(-1));
         numbers.push((await lab.listReleases()).at(-1)!.number);
       }
-      expect(await lab.compose('ann', 'up', services)).not.toMatch(/Warning|replaced/);
+      expect(await lab.compose('ann', 'up', services)).not.toMatch(/Note|replaced/);
 
       await lab.upload('tool', {}, 'last');
       expect(await lab.compose('ann', 'up migrate', services)).toContain('newer upload than the one in');

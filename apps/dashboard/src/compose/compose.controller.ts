@@ -52,7 +52,7 @@ export class ComposeController {
     const keepAlive = new PeriodicTask(clock, KEEP_ALIVE_MS, async () => send({}));
     const reporter = createReporter(send);
     const objects = new ProjectObjects(client, clock, target.project, target.namespace);
-    const source = { cwd: '/', env: {}, projectName: target.project, warn: reporter.warn };
+    const source = { cwd: '/', env: {}, projectName: target.project, note: reporter.note };
     const prompt = { offer: (planDigest: string) => send({ planDigest }) };
     const session = { cluster: { client, access }, objects, reporter, source, prompt };
     void reply.type('application/x-ndjson').send(lines);
@@ -98,7 +98,7 @@ function createReporter(send: (progress: Progress) => void): Reporter {
   return {
     say: (text) => send({ text }),
     sayProblem: (warning) => send({ warning }),
-    warn: (_, warning) => send({ warning }),
+    note: (_, warning) => send({ warning }),
     startProgress: () => ({ show: () => undefined, end: () => undefined }),
     escape: (text) => text,
     builderStdio: () => 'ignore',

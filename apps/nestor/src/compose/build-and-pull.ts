@@ -7,7 +7,7 @@ import {
   reporterFor,
   selectNamespace,
   selectProject,
-  warningPrinter,
+  notePrinter,
   withCluster,
   withProjectErrors,
 } from '../../../compose';
@@ -27,7 +27,7 @@ export function build(
   if (options.pull) flags.push('--pull');
   if (options.quiet) flags.push('--quiet');
   if (options.ssh) flags.push(`--ssh=${options.ssh}`);
-  const reporter = reporterFor(warningPrinter(), options);
+  const reporter = reporterFor(notePrinter(), options);
   return withServices(named, options, (project, cluster, namespace) =>
     buildProject(project, flags, { cluster, reporter, namespace }),
   );

@@ -12,13 +12,7 @@ import {
 } from '#compose';
 import { errorMessage, UserError } from '#machinery';
 import { formatYaml } from '#yaml-printer';
-import {
-  type ComposeOptions,
-  namespaceOf,
-  projectOptionsOf,
-  warningPrinter,
-  withProjectErrors,
-} from '../../../compose';
+import { type ComposeOptions, namespaceOf, projectOptionsOf, notePrinter, withProjectErrors } from '../../../compose';
 
 interface ConvertOptions extends ComposeOptions {
   readonly output?: string;
@@ -27,12 +21,12 @@ interface ConvertOptions extends ComposeOptions {
 
 /** Prints the manifests of a project. Needs no cluster. */
 export async function convert(named: readonly string[], options: ConvertOptions): Promise<void> {
-  const warn = warningPrinter();
+  const note = notePrinter();
   const manifests = await withProjectErrors(() => {
-    const project = loadProject(projectOptionsOf(options, warn), named, { findMissing: findUnreadableFiles });
-    if (project.selected.length === 0) warn(undefined, 'all services have profiles; select one with --profile');
+    const project = loadProject(projectOptionsOf(options, note), named, { findMissing: findUnreadableFiles });
+    if (project.selected.length === 0) note(undefined, 'all services have profiles; select one with --profile');
     const target = { namespace: namespaceOf(project.name, options), isManaged: false };
-    return manifestsOf(convertProject({ project, target, warn }));
+    return manifestsOf(convertProject({ project, target, note }));
   });
   const list = { apiVersion: 'v1', kind: 'List', items: manifests };
   const text = options.format === 'json' ? `${JSON.stringify(list, undefined, 2)}\n` : formatManifests(manifests);

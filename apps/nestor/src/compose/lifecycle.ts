@@ -53,7 +53,7 @@ export async function prune(options: ClusterOptions & PlanFlags & OutputOptions)
   const copies = await withCluster(options, (cluster) => {
     const host = cluster.local?.copies;
     if (host === undefined) throw new UserError('only a cluster of nestor up on this machine has copies');
-    const session = { cluster, source, reporter: reporterFor(source.warn, options), prompt: terminalDialog };
+    const session = { cluster, source, reporter: reporterFor(source.note, options), prompt: terminalDialog };
     return engine.pruneCopies(session, host, systemClock, options);
   });
   if (options.output === 'json')

@@ -1,6 +1,6 @@
 import * as engine from '#compose/engine';
 import { alignColumns } from '#terminal';
-import { type ClusterOptions, reporterFor, warningPrinter, withRunningProject } from '../../../compose';
+import { type ClusterOptions, reporterFor, notePrinter, withRunningProject } from '../../../compose';
 
 export async function releases(options: ClusterOptions & { format: 'table' | 'json' }): Promise<void> {
   const all = await withRunningProject(options, ({ objects }) => engine.listReleases(objects));
@@ -10,11 +10,11 @@ export async function releases(options: ClusterOptions & { format: 'table' | 'js
 }
 
 export function rollback(release: number | undefined, options: ClusterOptions & engine.RollbackOptions): Promise<void> {
-  const reporter = reporterFor(warningPrinter(), options);
+  const reporter = reporterFor(notePrinter(), options);
   return withRunningProject(options, (session) => engine.rollback({ ...session, reporter }, { ...options, release }));
 }
 
 export function cancel(release: string | undefined, options: ClusterOptions & engine.CancelOptions): Promise<void> {
-  const reporter = reporterFor(warningPrinter(), options);
+  const reporter = reporterFor(notePrinter(), options);
   return withRunningProject(options, (session) => engine.cancel({ ...session, reporter }, { ...options, release }));
 }

@@ -139,7 +139,7 @@ export class Shop {
     const reporter: Reporter = {
       say,
       sayProblem: say,
-      warn: (_, message) => say(`Warning: ${message}`),
+      note: (_, message) => say(`Note: ${message}`),
       startProgress: () => ({ show: () => undefined, end: () => undefined }),
       escape: (text) => text,
       builderStdio: () => 'ignore',
@@ -149,7 +149,7 @@ export class Shop {
     // The namespace exists and is not the project's, so `down` leaves it.
     this.api.add({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } });
     return withFiles({ [file]: JSON.stringify(content) }, (cwd) => {
-      const source = { cwd, env: {}, files: [file], profiles, warn: reporter.warn };
+      const source = { cwd, env: {}, files: [file], profiles, note: reporter.note };
       const { name, files, project } = find(source);
       // Each command gets a new directory, so only the name identifies a file.
       const objects = new ProjectObjects(

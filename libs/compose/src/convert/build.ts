@@ -23,7 +23,7 @@ export function buildOf(context: ServiceContext): Build | undefined {
   if (build === undefined) return undefined;
   const image = imageOf(context);
   if (!context.target.isManaged)
-    context.warn('build', `nothing is built for this cluster; push ${image} to a registry that it can pull from`);
+    context.note('build', `nothing is built for this cluster; push ${image} to a registry that it can pull from`);
   const directory = build.context ?? context.project.directory;
   const file = build.dockerfile && (isRemote(directory) ? build.dockerfile : resolve(directory, build.dockerfile));
   const assignments = (values: Dictionary<string | null> = {}): string[] =>
@@ -41,7 +41,7 @@ export function buildOf(context: ServiceContext): Build | undefined {
   };
   const flags = Object.entries(values).flatMap(([flag, list]) => list.filter(Boolean).map((one) => `--${flag}=${one}`));
   const secrets = (build.secrets ?? []).map((secret) => {
-    if (secret.mode !== undefined) context.warn('build.secrets', 'mode has no effect; set it in RUN --mount', secret);
+    if (secret.mode !== undefined) context.note('build.secrets', 'mode has no effect; set it in RUN --mount', secret);
     return [secret.target ?? secret.source, contentOf(context.project, 'secrets', secret.source)] as const;
   });
   return {

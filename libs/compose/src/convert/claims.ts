@@ -50,7 +50,7 @@ export function claimOf(owner: ServiceContext, { source, target }: Mount): Manif
   const share = Math.floor((owner.target.storageQuota ?? Infinity) / CLAIMS_PER_QUOTA / MIB) * MIB;
   const storage = byteQuantity(size || Math.min(CLAIM_BYTES, share || MIB));
   if (!size && share < CLAIM_BYTES && !volume?.external && !owner.target.claims?.has(name))
-    owner.warn('volumes', `the new volume ${name} gets ${storage} of the quota; x-nestor.size sets a volume's size`);
+    owner.note('volumes', `the new volume ${name} gets ${storage} of the quota; x-nestor.size sets a volume's size`);
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',

@@ -31,9 +31,9 @@ export function containerOf(context: ServiceContext): Container {
 /** The hooks of `pre_start`, which have the service's variables and mounts. */
 export function initContainersOf(context: ServiceContext, main: Container, volumeMounts: VolumeMount[]): Container[] {
   return (context.service.pre_start ?? []).map((hook, index) => {
-    if (hook.per_replica === false) context.warn('pre_start', 'the hook runs for each replica', hook);
+    if (hook.per_replica === false) context.note('pre_start', 'the hook runs for each replica', hook);
     const ids = userIdsOf(hook.user ?? '');
-    if (ids === undefined) context.warn('pre_start', 'the user of a hook must be a number, so it has no effect', hook);
+    if (ids === undefined) context.note('pre_start', 'the user of a hook must be a number, so it has no effect', hook);
     return {
       name: `pre-start-${index + 1}`,
       image: hook.image ?? main.image,
@@ -67,7 +67,7 @@ function pullPolicyOf(context: ServiceContext): string {
   const policy = context.service.pull_policy ?? 'missing';
   if (policy === 'never') return 'Never';
   if (['missing', 'if_not_present', 'build'].includes(policy)) return 'IfNotPresent';
-  if (policy !== 'always') context.warn('pull_policy', 'the image is pulled whenever a container starts');
+  if (policy !== 'always') context.note('pull_policy', 'the image is pulled whenever a container starts');
   return 'Always';
 }
 
@@ -95,6 +95,6 @@ function quantities(cpus?: number, memory?: number): Record<string, string> {
 
 function hookOf(context: ServiceContext, key: 'post_start' | 'pre_stop'): LifecycleHandler | undefined {
   const [first, second] = context.service[key] ?? [];
-  if (second !== undefined) context.warn(key, 'only the first hook runs; join the commands with sh -c', second);
+  if (second !== undefined) context.note(key, 'only the first hook runs; join the commands with sh -c', second);
   return first && { exec: { command: first.command } };
 }

@@ -3,7 +3,7 @@ import { isQualifiedName, isValidLabelValue, type KubernetesObject } from '#mach
 import { labelValue, objectName, projectLabel, serviceLabel } from '../labels';
 import { type Service } from '../load/keys';
 import { type Dictionary } from '../load/shapes';
-import { ComposeError, type Position, positionOf, type Warn } from '../problems';
+import { ComposeError, type Position, positionOf, type Note } from '../problems';
 import { type Project } from '../project';
 
 /** What the objects are for. */
@@ -56,7 +56,7 @@ export function isDeployed(target: Target): boolean {
 export interface ProjectContext {
   readonly project: Project;
   readonly target: Target;
-  readonly warn: Warn;
+  readonly note: Note;
 }
 
 /** An object of any kind. */
@@ -89,8 +89,8 @@ export class ServiceContext {
   }
 
   /** Warns about a key of the service, such as `deploy.mode`, or about one `item` of the list at that key. */
-  warn(path: string, message: string, item?: object): void {
-    this.parent.warn(positionOf(item) ?? this.positionOf(path), `services.${this.name}.${path}: ${message}`);
+  note(path: string, message: string, item?: object): void {
+    this.parent.note(positionOf(item) ?? this.positionOf(path), `services.${this.name}.${path}: ${message}`);
   }
 
   error(path: string, message: string, item?: object): ComposeError {
@@ -110,12 +110,12 @@ export class ServiceContext {
 
 /** The metadata of the object for a network, volume, config or secret. */
 export function resourceMetadata(
-  { project, target, warn }: ProjectContext,
+  { project, target, note }: ProjectContext,
   name: string,
   resource: { readonly labels?: Dictionary<string | null> },
 ): Manifest['metadata'] {
   const { labels, annotations } = splitLabels(resource.labels, (message) =>
-    warn(positionOf(resource, 'labels'), message),
+    note(positionOf(resource, 'labels'), message),
   );
   return {
     name,
@@ -128,12 +128,12 @@ export function resourceMetadata(
 /** Docker's labels may hold any text. Those that a label of Kubernetes cannot hold become annotations. */
 export function splitLabels(
   given: Dictionary<string | null> | undefined,
-  warn: (message: string) => void,
+  note: (message: string) => void,
 ): { labels: Record<string, string>; annotations: Record<string, string> } {
   const labels: Record<string, string> = {};
   const annotations: Record<string, string> = {};
   for (const [key, value] of Object.entries(given ?? {})) {
-    if (isQualifiedName(key).length > 0) warn(`the key ${key} is left out, because Kubernetes does not allow it`);
+    if (isQualifiedName(key).length > 0) note(`the key ${key} is left out, because Kubernetes does not allow it`);
     else (isValidLabelValue(value ?? '').length === 0 ? labels : annotations)[key] = value ?? '';
   }
   return { labels, annotations };

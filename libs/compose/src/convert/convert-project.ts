@@ -55,7 +55,7 @@ export function convertProject(given: ProjectContext): Plan {
   const externals = externalsOf(context);
   const [first, ...others] = target.isManaged ? [] : externals;
   const also = others.length === 0 ? '' : ` (also: ${others.map(({ kind, name }) => `${kind} ${name}`).join(', ')})`;
-  if (first !== undefined) context.warn(first.error.position, first.error.message + also);
+  if (first !== undefined) context.note(first.error.position, first.error.message + also);
   return {
     namespace: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: target.namespace, labels } },
     services,

@@ -54,7 +54,7 @@ function behindIngress(context: ServiceContext): Service {
     // On a laptop, `port` is the port behind the service's name below `localhost`.
     const { schedule, port: _, ...others } = service['x-nestor'] ?? {};
     if ((schedule ?? given) === undefined || Object.keys(others).length > 0)
-      context.warn('x-nestor', 'it has no effect without a domain');
+      context.note('x-nestor', 'it has no effect without a domain');
     return { ...service, 'x-nestor': schedule === undefined ? undefined : { schedule } };
   }
   checkDomainKeys(context);
@@ -74,7 +74,7 @@ function behindIngress(context: ServiceContext): Service {
         volumes?.some((one) => one.type !== 'tmpfs' && !one.read_only && !isCopiedFile(context, one)),
     );
   if (hasData && deploy?.update_config?.order === undefined)
-    context.warn(
+    context.note(
       'x-nestor',
       'an update stops the old version first, because it writes to volumes; if two versions can share them, set deploy.update_config.order: start-first',
     );

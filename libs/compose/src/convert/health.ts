@@ -66,7 +66,7 @@ export function probesOf(context: ServiceContext): Pick<Container, 'readinessPro
     healthcheck.disable !== true &&
     lacksHealthCheck(context, context.name)
   )
-    context.warn('healthcheck', "the image's HEALTHCHECK is missing or cannot be read here; repeat it as test");
+    context.note('healthcheck', "the image's HEALTHCHECK is missing or cannot be read here; repeat it as test");
   if (check === undefined) return {};
   const probe = (periodMs: number, failureThreshold: number) => ({
     exec: { command: check.command.map(literal) },

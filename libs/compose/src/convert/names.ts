@@ -55,9 +55,9 @@ export function nameServicesOf(context: ServiceContext): Manifest[] {
     const stranger = rivals.find(
       (other) => networksOf(project.services[other] ?? {}).join() !== networksOf(service).join(),
     );
-    if (stranger !== undefined) context.warn(key, `${name} also resolves to ${stranger}, on all networks`);
+    if (stranger !== undefined) context.note(key, `${name} also resolves to ${stranger}, on all networks`);
     if (target.local === undefined)
-      context.warn(key, `only Nestor resolves ${name}; on other clusters, use ${context.objectName}`);
+      context.note(key, `only Nestor resolves ${name}; on other clusters, use ${context.objectName}`);
   }
   if (target.local !== undefined && !service.container_name)
     annotated.add(`${project.name}-${context.name}-1`.toLowerCase());
@@ -90,12 +90,12 @@ function reportChangingAddress(context: ServiceContext): void {
   if (virtualPortsOf(context).length > 0) return;
   const hasClients = Object.values(project.services).some((other) => name in dependenciesOf(other));
   if (deploy?.endpoint_mode === 'vip')
-    context.warn(
+    context.note(
       'deploy.endpoint_mode',
       'without expose and order: start-first, the name resolves to all replicas, as with dnsrr',
     );
   else if (hasClients && deploy?.update_config?.order === 'start-first' && deploy.endpoint_mode === undefined)
-    context.warn(
+    context.note(
       'deploy.update_config',
       'each update changes the address, which nginx resolves only once; to keep it, set expose and deploy.endpoint_mode: vip',
     );
@@ -126,7 +126,7 @@ export function exposedPortsOf(context: ServiceContext): { containerPort: number
   return (context.service.expose ?? []).flatMap((entry) => {
     const [ports = '', protocol = 'tcp'] = entry.split('/');
     const range = parsePortRange(ports);
-    if (range === undefined) context.warn('expose', `"${entry}" is no port, and has no effect`);
+    if (range === undefined) context.note('expose', `"${entry}" is no port, and has no effect`);
     if (range === undefined || range.first !== range.last) return [];
     return [{ containerPort: range.first, protocol: protocol.toUpperCase() }];
   });
@@ -147,15 +147,15 @@ function hostnameOf(context: ServiceContext): Partial<PodSpec> {
   const { hostname, network_mode: mode } = context.service;
   if (!hostname) return {};
   if (mode === 'host') {
-    context.warn('hostname', "with network_mode: host, the container has the node's name");
+    context.note('hostname', "with network_mode: host, the container has the node's name");
     return {};
   }
   if (isDns1123Label(hostname).length === 0) return { hostname };
   if (hostname.length <= 64 && isDns1123Subdomain(hostname).length === 0) {
-    if (context.target.local === undefined) context.warn('hostname', 'a host name with dots needs Kubernetes 1.35');
+    if (context.target.local === undefined) context.note('hostname', 'a host name with dots needs Kubernetes 1.35');
     return { hostnameOverride: hostname };
   }
-  context.warn('hostname', `Kubernetes refuses this name, so the container calls itself ${objectName(hostname)}`);
+  context.note('hostname', `Kubernetes refuses this name, so the container calls itself ${objectName(hostname)}`);
   return { hostname: objectName(hostname) };
 }
 
@@ -163,9 +163,9 @@ function hostAliasesOf(context: ServiceContext): HostAlias[] {
   const byAddress = new Map<string, string[]>();
   for (const [name, given] of (context.service.extra_hosts ?? []).map(parseAssignment)) {
     const address = given === 'host-gateway' ? context.target.local?.hostAddress : given;
-    if (!address) context.warn('extra_hosts', `${name} is left out, because the address of host-gateway is unknown`);
+    if (!address) context.note('extra_hosts', `${name} is left out, because the address of host-gateway is unknown`);
     else if (isDns1123Subdomain(name.toLowerCase()).length > 0)
-      context.warn('extra_hosts', `${name} is left out, because Kubernetes refuses this name`);
+      context.note('extra_hosts', `${name} is left out, because Kubernetes refuses this name`);
     else appendTo(byAddress, address, name.toLowerCase());
   }
   return [...byAddress].map(([ip, hostnames]) => ({ ip, hostnames }));

@@ -68,13 +68,13 @@ export function networkPolicyNames(project: Project): string[] {
 
 /** Members of a network accept connections from each other. Policies add up, so a pod accepts those of all its networks. */
 export function networkPolicyOf(context: ProjectContext, key: string): Manifest {
-  const { project, warn } = context;
+  const { project, note } = context;
   const network = project.networks[key];
   if (!['bridge', 'overlay', undefined].includes(network?.driver))
-    warn(positionOf(network, 'driver'), `networks.${key}.driver has no effect: pods are on the cluster's network`);
+    note(positionOf(network, 'driver'), `networks.${key}.driver has no effect: pods are on the cluster's network`);
   if (network?.external) {
     const meaning = `it connects to Nestor's projects with a network named ${network.name}, as SERVICE.PROJECT`;
-    warn(positionOf(network, 'external'), `networks.${key} is no network of Docker: ${meaning}`);
+    note(positionOf(network, 'external'), `networks.${key} is no network of Docker: ${meaning}`);
   }
   return policy(resourceMetadata(context, networkPolicyName(project, key), network ?? {}), {
     podSelector: { matchLabels: membersOf(project, key) },

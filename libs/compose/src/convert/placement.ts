@@ -21,7 +21,7 @@ export function placementOf(context: ServiceContext, together?: Record<string, s
   const matchExpressions = constraints.flatMap((constraint) => requirementsOf(context, constraint));
   const spreadOver = new Set(preferences.map(({ spread }) => labelOf(context, 'deploy.placement.preferences', spread)));
   if (most !== undefined && most > 1) {
-    context.warn(
+    context.note(
       'deploy.placement.max_replicas_per_node',
       'replicas are spread evenly, but only a limit of 1 is enforced',
     );
@@ -60,7 +60,7 @@ function requirementsOf(context: ServiceContext, constraint: string): NodeSelect
   }
   if (value !== 'manager' && value !== 'worker') throw context.error(path, 'node.role must be manager or worker');
   if ((value === 'worker') === isEqual) return [{ key: managerLabel, operator: 'DoesNotExist' }];
-  context.warn(path, `"${constraint}" has no effect, because a cluster has no managers that run services`);
+  context.note(path, `"${constraint}" has no effect, because a cluster has no managers that run services`);
   return [];
 }
 

@@ -51,12 +51,12 @@ function usesLoadBalancer({ target }: ServiceContext): boolean {
 
 function reportPublicPorts(context: ServiceContext, ports: readonly Port[]): void {
   if (context.service.network_mode === 'host')
-    context.warn('network_mode', 'every port on which the service listens is public; remove this key to close them');
+    context.note('network_mode', 'every port on which the service listens is public; remove this key to close them');
   for (const port of ports.filter(({ host_ip: address = '' }) => !/^(127\.|::1$)/.test(address))) {
     const where = `port ${hostPortOf(port) ?? 'chosen by the cluster'} of ${hostAddressOf(port) ?? 'the servers'}`;
     const closed = `127.0.0.1:${hostPortOf(port) ?? port.target}:${port.target}`;
     const advice = `to close it, remove it or write "${closed}"; other services still reach it`;
-    context.warn('ports', `${port.target}/${port.protocol ?? 'tcp'} is public at the ${where}; ${advice}`, port);
+    context.note('ports', `${port.target}/${port.protocol ?? 'tcp'} is public at the ${where}; ${advice}`, port);
   }
 }
 
@@ -65,16 +65,16 @@ function publishablePortsOf(context: ServiceContext): Port[] {
   if (mode?.startsWith('service:')) return [];
   if (ports.length > 0 && (mode === 'host' || isConfined(context))) {
     const reason = mode === 'host' ? "the service is on the host's network" : 'no network of the service leads outside';
-    context.warn('ports', `as in Docker, nothing is published, because ${reason}`);
+    context.note('ports', `as in Docker, nothing is published, because ${reason}`);
     return [];
   }
   return ports.filter((port) => {
     if (port.target < 1 || port.target > 65_535) throw context.error('ports', 'target must be from 1 to 65535', port);
-    if (port.published?.includes('-')) context.warn('ports', `only the first port of ${port.published} is used`, port);
-    if (port.app_protocol && isProduction(context.target)) context.warn('ports', 'app_protocol has no effect', port);
+    if (port.published?.includes('-')) context.note('ports', `only the first port of ${port.published} is used`, port);
+    if (port.app_protocol && isProduction(context.target)) context.note('ports', 'app_protocol has no effect', port);
     const isShared = needsBalancing(context, port) && usesLoadBalancer(context);
     if (hostAddressOf(port) === undefined || (hostPortOf(port) !== undefined && !isShared)) return true;
-    context.warn(
+    context.note(
       'ports',
       `${port.target} is not published, because a Service cannot listen only on ${port.host_ip}; use kubectl port-forward`,
       port,
@@ -97,7 +97,7 @@ function protocolOf({ protocol = 'tcp' }: Port): string {
 
 function containerPortOf(context: ServiceContext, port: Port, isOnHost: boolean): ContainerPort {
   const isValidName = port.name === undefined || isValidPortName(port.name).length === 0;
-  if (!isValidName) context.warn('ports', `the name ${port.name} is left out, because Kubernetes refuses it`, port);
+  if (!isValidName) context.note('ports', `the name ${port.name} is left out, because Kubernetes refuses it`, port);
   return {
     name: isValidName ? port.name : undefined,
     containerPort: port.target,
@@ -111,7 +111,7 @@ function balancerOf(context: ServiceContext, ports: readonly Port[]): Manifest[]
   const { target } = context;
   if (usesLoadBalancer(context)) {
     if (!target.forbidsHost)
-      context.warn('ports', 'replicas share these ports through a Service, which needs a load balancer');
+      context.note('ports', 'replicas share these ports through a Service, which needs a load balancer');
     const balancer = serviceOf(context, 'published', 'LoadBalancer', ports);
     // Nestor's servers need no node ports, which would be public, too.
     if (target.isTeam && isProduction(target))

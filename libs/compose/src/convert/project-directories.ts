@@ -10,7 +10,7 @@ import { anonymousClaimName, claimNameOf } from './claims';
 import { isDeployed, type ProjectContext, ServiceContext } from './context';
 
 /** Whether a mount means files of the user's machine, unlike `/etc/localtime`. */
-export function isProjectPath({ project, target }: Omit<ProjectContext, 'warn'>, mount: Mount): boolean {
+export function isProjectPath({ project, target }: Omit<ProjectContext, 'note'>, mount: Mount): boolean {
   if (!isDeployed(target) || mount.type !== 'bind' || mount['x-nestor']?.on_node) return false;
   return relativeSource in mount || isWithin(mount.source ?? '', project.directory);
 }
@@ -41,7 +41,7 @@ export function withDirectoryVolumes(parent: ProjectContext): ProjectContext {
     if (earlier !== undefined) {
       const copy = `nestor compose run --rm -v NAME:/new ${context.name} cp -a ${mount.target}/. /new`;
       const advice = `to move it, declare a volume NAME, stop the service, run "${copy}" with the same --context and --namespace, and mount NAME instead`;
-      context.warn('volumes', `${earlier} stays on the node, where no backup or other node has it; ${advice}`, mount);
+      context.note('volumes', `${earlier} stays on the node, where no backup or other node has it; ${advice}`, mount);
       return { ...mount, source: earlier, 'x-nestor': { on_node: true } };
     }
     const root = roots.find((one) => isWithin(source, one));
@@ -49,12 +49,12 @@ export function withDirectoryVolumes(parent: ProjectContext): ProjectContext {
     const key = keyOf(root);
     const labels = { ...volumes[key]?.labels, [directoryLabel]: 'true' };
     volumes[key] = { name: `${project.name}_${key}`, external: false, ...volumes[key], labels };
-    context.warn('volumes', `the cluster keeps the data of ${root} in the volume ${key}, which starts empty`, mount);
+    context.note('volumes', `the cluster keeps the data of ${root} in the volume ${key}, which starts empty`, mount);
     const subpath = posixRelative(root, resolvePath(mount.volume?.subpath ?? '.', source)) || undefined;
     return { ...mount, type: 'volume', source: key, volume: { nocopy: true, subpath } };
   };
   for (const name of Object.keys(services)) {
-    const context = new ServiceContext(project.selected.includes(name) ? parent : { ...parent, warn() {} }, name);
+    const context = new ServiceContext(project.selected.includes(name) ? parent : { ...parent, note() {} }, name);
     services[name] = { ...context.service, volumes: mountsOf(name).map((mount) => place(context, mount)) };
   }
   return { ...parent, project: { ...project, services, volumes } };

@@ -24,7 +24,7 @@ export function userAnnotationOf(context: ServiceContext): Record<string, string
   const { user = '' } = context.service;
   if (userIdsOf(user) !== undefined) return {};
   if (context.target.local === undefined)
-    context.warn('user', "only Nestor resolves names; other clusters use the image's user, so give numbers");
+    context.note('user', "only Nestor resolves names; other clusters use the image's user, so give numbers");
   return { [userAnnotation]: user };
 }
 
@@ -41,7 +41,7 @@ export function containerSecurityOf(context: ServiceContext): SecurityContext {
   };
   for (const option of service.security_opt ?? []) {
     const setting = securityOptions.get(option.replace(':', '='));
-    if (setting === undefined) context.warn('security_opt', `${option} has no effect`);
+    if (setting === undefined) context.note('security_opt', `${option} has no effect`);
     Object.assign(security, setting);
   }
   if (security.allowPrivilegeEscalation === false && service.privileged)
@@ -68,14 +68,14 @@ function sharesWithHost(context: ServiceContext, key: 'pid' | 'ipc'): true | und
   const mode = context.service[key] ?? '';
   if (mode === 'host') return true;
   if (['', 'private', 'shareable'].includes(mode)) return undefined;
-  context.warn(key, `${mode} has no effect, because each service is a pod with its own namespaces`);
+  context.note(key, `${mode} has no effect, because each service is a pod with its own namespaces`);
   return undefined;
 }
 
 function groupsOf(context: ServiceContext): number[] {
   return (context.service.group_add ?? []).flatMap((group) => {
     const id = userIdsOf(group)?.runAsUser;
-    if (id === undefined) context.warn('group_add', `${group} has no effect; give the number of the group`);
+    if (id === undefined) context.note('group_add', `${group} has no effect; give the number of the group`);
     return id ?? [];
   });
 }
@@ -87,7 +87,7 @@ function sysctlsOf(context: ServiceContext): Sysctl[] {
   const sysctls = { ...(isDefaultNeeded && { 'net.ipv4.ip_unprivileged_port_start': '0' }), ...service.sysctls };
   return Object.entries(sysctls).flatMap(([name, value]) => {
     if (safeSysctls.includes(name)) return [{ name, value: value ?? '' }];
-    context.warn('sysctls', `${name} has no effect, because nodes allow only safe sysctls`);
+    context.note('sysctls', `${name} has no effect, because nodes allow only safe sysctls`);
     return [];
   });
 }

@@ -97,8 +97,8 @@ function podMetadataOf(
   together?: Record<string, string>,
 ): NonNullable<PodTemplateSpec['metadata']> {
   const { service } = context;
-  const own = splitLabels(service.labels, (message) => context.warn('labels', message));
-  const given = splitLabels(service.annotations, (message) => context.warn('annotations', message));
+  const own = splitLabels(service.labels, (message) => context.note('labels', message));
+  const given = splitLabels(service.annotations, (message) => context.note('annotations', message));
   const files = objects.filter(({ kind }) => kind !== 'PersistentVolumeClaim');
   const unhealthyAfter = context.target.isManaged
     ? unhealthyAfterMs(withImageHealthCheck(context, context.name))
@@ -132,7 +132,7 @@ function volumeGroupLabelOf(context: ServiceContext, pod: PodMounts): Record<str
 
 /** Volumes stay on the node of their first pod, so that pod mounts all that have to be together. */
 function groupClaimsOf({ parent, project, name }: ServiceContext): string[] {
-  const quiet = { ...parent, warn: () => undefined };
+  const quiet = { ...parent, note: () => undefined };
   const members = volumeGroupOf(project, name).filter((member) => project.selected.includes(member));
   return [...new Set(members.flatMap((member) => claimNamesOf(storageOf(new ServiceContext(quiet, member)).pod)))];
 }
@@ -143,13 +143,13 @@ function selectedDependenciesOf(context: ServiceContext): ServicePlan['dependenc
     .filter(([name]) => project.selected.includes(name))
     .map(([name, { condition = 'service_started', required = true, restart = false }]) => {
       if (condition === 'service_healthy' && lacksHealthCheck(context, name))
-        context.warn(
+        context.note(
           'depends_on',
           `${name} counts as healthy once it runs, because its image's HEALTHCHECK is missing or cannot be read here; give it a healthcheck.test`,
         );
       return { name, condition, required, restart };
     });
   if (service.depends_on !== undefined && !target.isManaged)
-    context.warn('depends_on', 'Kubernetes starts all services at once, and restarts those that fail');
+    context.note('depends_on', 'Kubernetes starts all services at once, and restarts those that fail');
   return dependencies;
 }

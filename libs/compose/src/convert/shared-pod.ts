@@ -47,7 +47,7 @@ function checkOwner({ context, plan }: Member): void {
   if (plan.workload.kind === 'Job')
     throw context.error('restart', 'other services use its network, so it must keep running; set restart: always');
   for (const key of podKeys)
-    if (context.service[key] !== undefined) context.warn(key, 'it also applies to the services that use this network');
+    if (context.service[key] !== undefined) context.note(key, 'it also applies to the services that use this network');
 }
 
 function checkGuest(context: ServiceContext, owner: string): void {
@@ -56,10 +56,10 @@ function checkGuest(context: ServiceContext, owner: string): void {
   if (isAwaitedToComplete(context))
     throw context.error('network_mode', `it shares the pod of ${owner}, so no service can wait for its completion`);
   for (const key of [...podKeys, ...networkKeys])
-    if (service[key] !== undefined) context.warn(key, `it has no effect in the pod of ${owner}; set it there`);
+    if (service[key] !== undefined) context.note(key, `it has no effect in the pod of ${owner}; set it there`);
   for (const key of ['placement', 'update_config', 'labels', 'mode'] as const)
     if (service.deploy?.[key] !== undefined)
-      context.warn(`deploy.${key}`, `it has no effect in the pod of ${owner}; set it there`);
+      context.note(`deploy.${key}`, `it has no effect in the pod of ${owner}; set it there`);
 }
 
 function checkMember(context: ServiceContext): void {
@@ -68,7 +68,7 @@ function checkMember(context: ServiceContext): void {
     throw context.error('deploy.replicas', 'services that share a network must have one replica');
   if (userIdsOf(service.user ?? '') === undefined)
     throw context.error('user', 'services that share a network need numbers here, such as 1000:1000');
-  if (service.init) context.warn('init', 'it has no effect on services that share a network');
+  if (service.init) context.note('init', 'it has no effect on services that share a network');
 }
 
 function templateOf({ plan }: Member) {
@@ -179,13 +179,13 @@ function sidecarOf(container: Container, healthAwaiters: readonly Member[]): Con
 /** For an ordinary container. Reports the order and the limit that such a container cannot have. */
 function restartPolicyOf(member: Member, members: readonly Member[]): string | undefined {
   for (const { context } of healthAwaitersOf(member, members))
-    context.warn('depends_on', `it does not wait for the health of ${member.plan.name}; give both restart: always`);
+    context.note('depends_on', `it does not wait for the health of ${member.plan.name}; give both restart: always`);
   if (keepsRunning(member)) return undefined;
   if (member.context.target.local === undefined)
-    member.context.warn('restart', 'a container that may end in a shared pod needs Kubernetes 1.35');
+    member.context.note('restart', 'a container that may end in a shared pod needs Kubernetes 1.35');
   const { backoffLimit } = member.plan.workload.spec as { backoffLimit?: number };
   if (!backoffLimit) return 'Never';
   if (templateOf(member).spec.restartPolicy === 'Never')
-    member.context.warn('restart', 'in a shared pod, the service restarts after any number of failures');
+    member.context.note('restart', 'in a shared pod, the service restarts after any number of failures');
   return 'OnFailure';
 }

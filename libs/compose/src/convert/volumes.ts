@@ -35,7 +35,7 @@ export function storageOf(context: ServiceContext): Storage {
   const twice = paths.find((path, index) => paths.indexOf(path) !== index);
   if (twice !== undefined) throw context.error('volumes', `${twice} is mounted twice`);
   if (imageContents.length > 0 && !context.target.isManaged)
-    context.warn('volumes', "new volumes start empty, without the image's files and their owner");
+    context.note('volumes', "new volumes start empty, without the image's files and their owner");
   return { pod, imageContents };
 }
 
@@ -75,7 +75,7 @@ function mountTmpfs(context: ServiceContext, pod: PodMounts, entry: string): voi
   for (const option of optionText?.split(',') ?? []) {
     const bytes = option.startsWith('size=') ? parseBytes(option.slice('size='.length)) : undefined;
     if (bytes !== undefined) size = bytes;
-    else if (!['rw', 'exec'].includes(option)) context.warn('tmpfs', `the option ${option} has no effect`);
+    else if (!['rw', 'exec'].includes(option)) context.note('tmpfs', `the option ${option} has no effect`);
   }
   pod.add(memory(size), { mountPath: posix.resolve('/', path) });
 }
@@ -87,21 +87,21 @@ function mountBind(context: ServiceContext, pod: PodMounts, mount: Mount): void 
   const isOnNode = mount['x-nestor']?.on_node === true;
   const isOwn = isProjectPath(context, mount);
   if ((isOwn || (local === undefined && !isOnNode)) && mountCopy(context, pod, mount))
-    return context.warn('volumes', "the container gets read-only copies of the project's files", mount);
+    return context.note('volumes', "the container gets read-only copies of the project's files", mount);
   if (isOwn) {
     const advice =
       'use a named volume for data, put code into the image, or add :ro to copy up to 100 files and 1 MiB from below the project directory';
     throw context.error('volumes', `the cluster would not have the files of ${source}; ${advice}`, mount);
   }
   if (forbidsHost && ['/etc/localtime', '/etc/timezone'].includes(source))
-    return context.warn('volumes', `${source} is left out, because the namespace forbids it; set TZ instead`, mount);
+    return context.note('volumes', `${source} is left out, because the namespace forbids it; set TZ instead`, mount);
   if (local === undefined || forbidsHost) {
     if (!isOnNode)
-      context.warn('volumes', `${source} is a path on the pod's node; use a named volume or a config`, mount);
+      context.note('volumes', `${source} is a path on the pod's node; use a named volume or a config`, mount);
   } else if (!(bind?.create_host_path ?? bind !== undefined) && !existsSync(source))
     throw context.error('volumes', `${source} does not exist; create it, or set bind.create_host_path`, mount);
   const isEngineSocket = /(docker|podman)\.sock$/.test(source);
-  if (isEngineSocket) context.warn('volumes', "the engine's socket shows no containers of a Compose project", mount);
+  if (isEngineSocket) context.note('volumes', "the engine's socket shows no containers of a Compose project", mount);
   // Without a type, a missing path becomes a directory. In place of a socket, that would keep the engine from starting.
   const hostPath = { path: source, type: isEngineSocket ? 'Socket' : undefined };
   pod.add({ hostPath }, { ...mountPointOf(mount), mountPropagation: propagationOf(context, mount) });
@@ -112,7 +112,7 @@ function propagationOf(context: ServiceContext, mount: Mount): string | undefine
   if (propagation.endsWith('private')) return undefined;
   if (propagation.endsWith('slave')) return 'HostToContainer';
   if (context.service.privileged) return 'Bidirectional';
-  context.warn('volumes', 'mounts propagate only into the container, because it is not privileged', mount);
+  context.note('volumes', 'mounts propagate only into the container, because it is not privileged', mount);
   return 'HostToContainer';
 }
 
@@ -120,7 +120,7 @@ function mountVolume(owner: ServiceContext, pod: PodMounts, mount: Mount): Image
   const volume = mount.source ? owner.project.volumes[mount.source] : undefined;
   const mountPoint = mountPointOf(mount);
   if (volume === undefined && isReplicated(owner.service)) {
-    owner.warn('volumes', `${mount.target} starts empty in each replica, and ends with its pod`, mount);
+    owner.note('volumes', `${mount.target} starts empty in each replica, and ends with its pod`, mount);
     pod.add({ emptyDir: {} }, mountPoint);
     return [];
   }
@@ -130,7 +130,7 @@ function mountVolume(owner: ServiceContext, pod: PodMounts, mount: Mount): Image
     return [];
   }
   if (owner.service.deploy?.mode === 'global')
-    owner.warn('volumes', `${mount.source} is on one node, so pods on other nodes cannot start`, mount);
+    owner.note('volumes', `${mount.source} is on one node, so pods on other nodes cannot start`, mount);
   const claim = claimOf(owner, mount);
   const claimName = claim.metadata.name;
   pod.add({ persistentVolumeClaim: { claimName } }, mountPoint);
@@ -143,21 +143,21 @@ function mountVolume(owner: ServiceContext, pod: PodMounts, mount: Mount): Image
 function driverSourceOf({ parent }: ServiceContext, key: string, volume: Named<Volume>): VolumeSource | undefined {
   const { driver = 'local', driver_opts: { type, device, o = '', ...others } = {} } = volume;
   const position = positionOf(volume, driver === 'local' ? 'driver_opts' : 'driver');
-  const warn = (message: string): void => parent.warn(position, `volumes.${key}: ${message}`);
+  const note = (message: string): void => parent.note(position, `volumes.${key}: ${message}`);
   if (driver !== 'local') {
-    warn(`the driver ${driver} and its options have no effect; the default storage class provides the volume`);
+    note(`the driver ${driver} and its options have no effect; the default storage class provides the volume`);
     return undefined;
   }
   const options = [...o.split(',').filter(Boolean), ...Object.keys(others)];
   const unused = options.filter((option) => !/^(r?bind|rw|addr=.*)$/.test(option));
-  if (unused.length > 0) warn(`the options ${unused.map((option) => option.split('=')[0]).join(', ')} have no effect`);
+  if (unused.length > 0) note(`the options ${unused.map((option) => option.split('=')[0]).join(', ')} have no effect`);
   if (type === undefined && device === undefined) return undefined;
   if (type === 'tmpfs') {
-    warn('each pod gets a tmpfs of its own');
+    note('each pod gets a tmpfs of its own');
     return memory();
   }
   if (device && options.some((option) => /^r?bind$/.test(option))) {
-    if (parent.target.local === undefined) warn(`${device} is a path on the pod's node`);
+    if (parent.target.local === undefined) note(`${device} is a path on the pod's node`);
     return { hostPath: { path: resolvePath(device, parent.project.directory) } };
   }
   const [, host, path] = /^(.*):(\/.*)$/.exec(device ?? '') ?? [];

@@ -69,7 +69,7 @@ function kindOf(context: ServiceContext): 'Deployment' | 'DaemonSet' | 'Job' {
   if (maxAttempts !== undefined) return 'Job';
   if (isServer(context)) return 'Deployment';
   if (context.target.isManaged || when === 'on-failure') return 'Job';
-  context.warn(
+  context.note(
     'restart',
     'it is not set, and the Deployment restarts the service if it ends; to run it once, set "no"',
   );
@@ -79,7 +79,7 @@ function kindOf(context: ServiceContext): 'Deployment' | 'DaemonSet' | 'Job' {
 export function workloadOf(context: ServiceContext, template: Required<PodTemplateSpec>): Workload {
   const { deploy } = context.service;
   const kind = kindOf(context);
-  const own = splitLabels(deploy?.labels, (message) => context.warn('deploy.labels', message));
+  const own = splitLabels(deploy?.labels, (message) => context.note('deploy.labels', message));
   const metadata = {
     ...context.metadata(),
     labels: { ...own.labels, ...context.selector },
@@ -106,10 +106,10 @@ function reportRestartDifferences(context: ServiceContext, kind: string): void {
   const { when, maxAttempts } = restartPolicyOf(context.service);
   const path = deploy?.restart_policy ? 'deploy.restart_policy' : 'restart';
   if ((when === 'never' || when === 'on-failure') && nodeRestartPolicyOf(context) === undefined)
-    context.warn(path, `a ${kind} restarts the service whenever it ends`);
-  if (maxAttempts !== undefined) context.warn(path, `a ${kind} restarts the service any number of times`);
+    context.note(path, `a ${kind} restarts the service whenever it ends`);
+  if (maxAttempts !== undefined) context.note(path, `a ${kind} restarts the service any number of times`);
   if (kind === 'DaemonSet' && replicasOf(context.service) !== 1)
-    context.warn('deploy.replicas', 'it has no effect with mode: global');
+    context.note('deploy.replicas', 'it has no effect with mode: global');
 }
 
 function strategyOf(context: ServiceContext): DeploymentStrategy {
@@ -117,7 +117,7 @@ function strategyOf(context: ServiceContext): DeploymentStrategy {
   // A release returns by itself, unless the key says otherwise.
   const isRelease = context.target.isManaged && context.target.local === undefined && context.target.isServer !== true;
   if (onFailure === 'continue' || (onFailure === 'rollback' && !isRelease))
-    context.warn('deploy.update_config.failure_action', 'a failed update pauses');
+    context.note('deploy.update_config.failure_action', 'a failed update pauses');
   const step = parallelism === 0 ? '100%' : parallelism;
   const rollingUpdate =
     order === 'start-first' ? { maxSurge: step, maxUnavailable: 0 } : { maxSurge: 0, maxUnavailable: step };
@@ -128,9 +128,9 @@ function jobSpecOf(context: ServiceContext, { metadata, spec }: Required<PodTemp
   const { service, target } = context;
   const { when, maxAttempts } = restartPolicyOf(service);
   const replicas = replicasOf(service);
-  if (when === 'always') context.warn('restart', 'the service runs as a Job, which restarts it only after a failure');
+  if (when === 'always') context.note('restart', 'the service runs as a Job, which restarts it only after a failure');
   if (Object.keys(service.deploy?.update_config ?? {}).some((key) => key !== 'failure_action'))
-    context.warn('deploy.update_config', 'apart from failure_action, it has no effect on a Job');
+    context.note('deploy.update_config', 'apart from failure_action, it has no effect on a Job');
   const isRestarted = when === 'on-failure' || when === 'always';
   // Without `up`, nothing waits for the dependencies, so the Job tries again until they are there.
   const mayStartEarly = !target.isManaged && Object.keys(dependenciesOf(service)).length > 0;

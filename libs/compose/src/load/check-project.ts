@@ -1,4 +1,4 @@
-import { ComposeError, type Position, positionOf, type Warn } from '../problems';
+import { ComposeError, type Position, positionOf, type Note } from '../problems';
 import { dependenciesOf, networkOwnerOf, networksOf, type Project, replicasOf } from '../project';
 import { type ComposeFile, fileShape, type Service } from './keys';
 import { type Shape, suggestion } from './shapes';
@@ -59,7 +59,7 @@ export function selectServices(
   services: Project['services'],
   named: readonly string[],
   profiles: readonly string[],
-  warn: Warn,
+  note: Note,
 ): string[] {
   const known = Object.keys(services);
   const unknown = named.find((name) => !known.includes(name));
@@ -86,7 +86,7 @@ export function selectServices(
       const problem = `services.${name} depends on ${other}, ${whyDisabled(other, known)}`;
       if (enabled.includes(other)) visit(other, [...path, other]);
       else if (required || !known.includes(other)) throw new ComposeError(position, problem);
-      else warn(position, problem);
+      else note(position, problem);
     }
     order.add(name);
   };
@@ -101,8 +101,8 @@ function whyDisabled(name: string, known: readonly string[]): string {
   return known.includes(name) ? 'whose profile is not active' : `which is not defined${suggestion(name, known)}`;
 }
 
-/** Reports each key that the table of keys marks as a warning or an error. @throws ComposeError */
-export function reportLimitations(file: ComposeFile, warn: Warn): void {
+/** Reports each key that the table of keys marks as a note or an error. @throws ComposeError */
+export function reportLimitations(file: ComposeFile, note: Note): void {
   const visit = (value: unknown, shape: Shape<unknown>, path: string, outer?: Position): void => {
     if (typeof value !== 'object' || value === null) return;
     for (const [key, inner] of Object.entries(value)) {
@@ -113,8 +113,8 @@ export function reportLimitations(file: ComposeFile, warn: Warn): void {
       // The short syntax yields keys that are not written anywhere.
       const position = positionOf(value, key) ?? outer;
       if (limitation === undefined) visit(inner, innerShape, innerPath, position);
-      else if (limitation.severity === 'warning')
-        warn(position, `${innerPath.slice(1)} has no effect: ${limitation.reason}`);
+      else if (limitation.severity === 'note')
+        note(position, `${innerPath.slice(1)} has no effect: ${limitation.reason}`);
       else throw new ComposeError(position, `${innerPath.slice(1)} is not supported: ${limitation.reason}`);
     }
   };

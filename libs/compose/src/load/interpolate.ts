@@ -1,11 +1,11 @@
-import { ComposeError, type Position, type Warn } from '../problems';
+import { ComposeError, type Position, type Note } from '../problems';
 
 /** Returns the value of a variable, or undefined if it is not set. */
 export type Lookup = (name: string) => string | undefined;
 
 export interface Interpolation {
   readonly lookup: Lookup;
-  readonly warn: Warn;
+  readonly note: Note;
   /** Collects the required variables that have no value. Without it, the first one throws. */
   readonly missing?: ComposeError[];
 }
@@ -56,7 +56,7 @@ function evaluate(expression: string, position: Position, context: Interpolation
     throw new ComposeError(position, `\${${expression}} is no valid variable; write $$ for a dollar sign`);
   const value = context.lookup(name);
   if (operator === undefined) {
-    if (value === undefined) context.warn(position, `the variable ${name} is not set, so it is empty`);
+    if (value === undefined) context.note(position, `the variable ${name} is not set, so it is empty`);
     return value ?? '';
   }
   const isSet = value !== undefined && (colon === '' || value !== '');

@@ -29,16 +29,16 @@ function parentsIn(value: unknown, [key = '', ...rest]: readonly string[]): Reco
 function resultOf(file: object): string {
   return withFiles(JSON.stringify(file), (cwd) => {
     const warnings: string[] = [];
-    const warn = (_: unknown, message: string): void => void warnings.push(message);
+    const note = (_: unknown, message: string): void => void warnings.push(message);
     try {
       const project = loadProject({
         cwd,
         projectDirectory: directory,
         files: ['compose.yaml'],
         env: { TOKEN: 't' },
-        warn,
+        note,
       });
-      const result = JSON.stringify([convertProject({ project, target: localCluster, warn }), warnings]);
+      const result = JSON.stringify([convertProject({ project, target: localCluster, note }), warnings]);
       return result.replaceAll(cwd, '');
     } catch (error) {
       return `Error: ${errorMessage(error)}`;

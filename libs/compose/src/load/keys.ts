@@ -24,7 +24,7 @@ import {
   type Shape,
   text,
   type ValueOf,
-  warning,
+  withoutEffect,
 } from './shapes';
 import { parsePortRange, propagations } from './short-syntax';
 import {
@@ -40,14 +40,14 @@ import {
   withCleanPaths,
 } from './values';
 
-const noSuchSetting = warning('Kubernetes has no such setting for a container');
-const useCpus = warning('Kubernetes has no such setting; use cpus');
-const windowsOnly = warning('it is for Windows containers');
-const podNetwork = warning("pods get their addresses and interfaces from the cluster's network");
-const notForBuilder = warning('Nestor does not pass it to the builder; build the image yourself if you need it');
-const noDevices = warning('the container gets no devices of the node, unless it is privileged');
-const noRollback = warning('a failed update stops, and is not rolled back');
-const nodeBackOff = warning("the node's back-off decides when a container restarts");
+const noSuchSetting = withoutEffect('Kubernetes has no such setting for a container');
+const useCpus = withoutEffect('Kubernetes has no such setting; use cpus');
+const windowsOnly = withoutEffect('it is for Windows containers');
+const podNetwork = withoutEffect("pods get their addresses and interfaces from the cluster's network");
+const notForBuilder = withoutEffect('Nestor does not pass it to the builder; build the image yourself if you need it');
+const noDevices = withoutEffect('the container gets no devices of the node, unless it is privileged');
+const noRollback = withoutEffect('a failed update stops, and is not rolled back');
+const nodeBackOff = withoutEffect("the node's back-off decides when a container restarts");
 const noModels = error('Nestor has no model runner; run the model as a service');
 const noDrivers = error('Nestor has no drivers or templates for configs and secrets; use file or environment');
 
@@ -60,7 +60,7 @@ function matching(expected: string, pattern: RegExp): Shape<string> {
   return scalar(expected, (value) => (pattern.test(value) ? value : undefined));
 }
 
-const fileOwner = warning('the file belongs to root, and all users can read it');
+const fileOwner = withoutEffect('the file belongs to root, and all users can read it');
 const fileReferences = list(
   orShort(
     mapping({ source: text, target: text, mode: fileMode, uid: fileOwner, gid: fileOwner }, ['source']),
@@ -147,22 +147,22 @@ const mount = mapping(
     source: text,
     target: text,
     read_only: boolean,
-    consistency: warning('mounts are always consistent'),
+    consistency: withoutEffect('mounts are always consistent'),
     bind: mapping({
       create_host_path: boolean,
       propagation: oneOf(...propagations),
       recursive: noSuchSetting,
-      selinux: warning('files keep their SELinux labels'),
+      selinux: withoutEffect('files keep their SELinux labels'),
     }),
-    volume: mapping({ nocopy: boolean, subpath: text, labels: warning('give the labels to a named volume') }),
-    tmpfs: mapping({ size: bytes, mode: warning('all users can write to a tmpfs') }),
+    volume: mapping({ nocopy: boolean, subpath: text, labels: withoutEffect('give the labels to a named volume') }),
+    tmpfs: mapping({ size: bytes, mode: withoutEffect('all users can write to a tmpfs') }),
     image: mapping({ subpath: text }),
     'x-nestor': mapping({ on_node: boolean }),
   },
   ['type', 'target'],
 );
 
-const likeContainer = warning("the hook runs with the container's own settings");
+const likeContainer = withoutEffect("the hook runs with the container's own settings");
 const hooks = list(
   mapping(
     { command, user: likeContainer, privileged: likeContainer, working_dir: likeContainer, environment: likeContainer },
@@ -217,8 +217,8 @@ export const serviceShape = mapping({
   image: text,
   build: orShort(build, only('context', buildContext)),
   pull_policy: matching('a pull policy', /^(always|never|build|missing|if_not_present|refresh|daily|weekly|every_.+)$/),
-  pull_refresh_after: warning('use pull_policy: always'),
-  platform: warning('nodes run the image of their own platform; only a build uses it'),
+  pull_refresh_after: withoutEffect('use pull_policy: always'),
+  platform: withoutEffect('nodes run the image of their own platform; only a build uses it'),
   entrypoint: command,
   command,
   working_dir: text,
@@ -232,10 +232,10 @@ export const serviceShape = mapping({
   annotations: assignments,
   extends: orShort(mapping({ service: text, file: localPath }, ['service']), only('service', text)),
   profiles: names,
-  attach: warning('up shows no logs; use nestor compose logs'),
+  attach: withoutEffect('up shows no logs; use nestor compose logs'),
   develop: mapping({ watch: list(watchRule) }),
-  logging: warning("the node keeps the container's log"),
-  runtime: warning("the container runs with the node's default runtime"),
+  logging: withoutEffect("the node keeps the container's log"),
+  runtime: withoutEffect("the container runs with the node's default runtime"),
   provider: error('Nestor runs no provider plugins'),
   models: noModels,
 
@@ -273,7 +273,7 @@ export const serviceShape = mapping({
   post_start: hooks,
   pre_stop: hooks,
   stop_grace_period: duration,
-  stop_signal: warning("the container gets its image's stop signal"),
+  stop_signal: withoutEffect("the container gets its image's stop signal"),
 
   // Network
   'x-nestor': mapping({
@@ -295,9 +295,9 @@ export const serviceShape = mapping({
   extra_hosts: extraHosts,
   dns_search: oneOrMoreNames,
   dns_opt: names,
-  dns: warning("the cluster's DNS resolves all names"),
-  domainname: warning('put the domain into hostname'),
-  external_links: warning('services of other projects have the name SERVICE.PROJECT'),
+  dns: withoutEffect("the cluster's DNS resolves all names"),
+  domainname: withoutEffect('put the domain into hostname'),
+  external_links: withoutEffect('services of other projects have the name SERVICE.PROJECT'),
   mac_address: podNetwork,
 
   // Files
@@ -323,7 +323,7 @@ export const serviceShape = mapping({
   pid: text,
   uts: noSuchSetting,
   cgroup: noSuchSetting,
-  userns_mode: warning("the container runs in the node's user namespace"),
+  userns_mode: withoutEffect("the container runs in the node's user namespace"),
   devices: noDevices,
   device_cgroup_rules: noDevices,
   gpus: noDevices,
@@ -349,7 +349,7 @@ export const serviceShape = mapping({
   oom_kill_disable: noSuchSetting,
   oom_score_adj: noSuchSetting,
   pids_limit: noSuchSetting,
-  ulimits: warning("the container has the limits of the node's runtime"),
+  ulimits: withoutEffect("the container has the limits of the node's runtime"),
 });
 
 /** `external: { name: … }` is the old way to write `name`. */

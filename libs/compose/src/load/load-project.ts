@@ -45,17 +45,17 @@ function readProject(
   readsEnvFiles: boolean,
   missing: ComposeError[],
 ): Project {
-  const { warn } = options;
+  const { note } = options;
   const { name, directory, files, documents, lookup: find } = locateProject(options);
   const variables = new Map<string, string | undefined>();
   const lookup: Lookup = (variable) => variables.set(variable, find(variable)).get(variable);
-  const file = mergeDocuments(documents, { lookup, warn, missing, directory, including: [] });
+  const file = mergeDocuments(documents, { lookup, note, missing, directory, including: [] });
   const all = file.services ?? {};
   if (Object.keys(all).length === 0) throw new ComposeError(documents[0]?.position, 'the project has no services');
   const listedProfiles = (lookup('COMPOSE_PROFILES') ?? '').split(',').map((profile) => profile.trim());
-  const selected = selectServices(all, named, options.profiles?.length ? options.profiles : listedProfiles, warn);
+  const selected = selectServices(all, named, options.profiles?.length ? options.profiles : listedProfiles, note);
   const resolved = Object.fromEntries(
-    (readsEnvFiles ? selected : []).map((key) => [key, withVariables(all[key] ?? {}, { lookup, warn, missing })]),
+    (readsEnvFiles ? selected : []).map((key) => [key, withVariables(all[key] ?? {}, { lookup, note, missing })]),
   );
   const project = {
     name,
@@ -71,7 +71,7 @@ function readProject(
     secrets: withNames(file.secrets, name),
   };
   checkProject(project, missing);
-  reportLimitations({ ...file, services: resolved }, warn);
+  reportLimitations({ ...file, services: resolved }, note);
   return project;
 }
 
@@ -89,11 +89,11 @@ function withNames<T extends Pick<Network, 'name' | 'external'>>(
 }
 
 /** Moves the variables of `env_file` into `environment`, and the labels of `label_file` into `labels`. */
-function withVariables(service: Service, { lookup, warn, missing }: Required<Interpolation>): Service {
+function withVariables(service: Service, { lookup, note, missing }: Required<Interpolation>): Service {
   const { env_file: envFiles = [], label_file: labelFiles = [], ...rest } = service;
   const environment = withInherited(service.environment, lookup);
   const variables = new Map<string, string>();
-  const context = { warn, lookup: (name: string) => lookup(name) ?? environment[name] ?? undefined };
+  const context = { note, lookup: (name: string) => lookup(name) ?? environment[name] ?? undefined };
   for (const envFile of envFiles) {
     const { path, required, format } = envFile;
     if (required === false && !existsSync(path)) continue;
@@ -102,7 +102,7 @@ function withVariables(service: Service, { lookup, warn, missing }: Required<Int
   }
   const labels = new Map<string, string>();
   for (const path of labelFiles)
-    parseDotenv(readText(path, positionOf(service, 'label_file')), path, labels, { warn, lookup: () => undefined });
+    parseDotenv(readText(path, positionOf(service, 'label_file')), path, labels, { note, lookup: () => undefined });
   return {
     ...rest,
     environment: { ...Object.fromEntries(variables), ...environment },

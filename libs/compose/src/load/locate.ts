@@ -1,5 +1,5 @@
 import { basename, delimiter, dirname, join, resolve } from 'node:path';
-import { ComposeError, type Warn } from '../problems';
+import { ComposeError, type Note } from '../problems';
 import { parseDotenv } from './dotenv';
 import { isReadableAsFile, readText, standardInput } from './files';
 import { type Lookup } from './interpolate';
@@ -23,7 +23,7 @@ export interface ProjectOptions {
   readonly envFiles?: readonly string[];
   readonly profiles?: readonly string[];
   readonly copy?: ProjectCopy;
-  readonly warn: Warn;
+  readonly note: Note;
 }
 
 export interface ProjectSource {
@@ -44,11 +44,11 @@ const overrideNames = ['compose', 'docker-compose'].flatMap((name) => [
 
 /** The paths of a project's files, which need not exist or be valid. @throws ComposeError */
 export function locateFiles(options: ProjectOptions, first = firstVariables(options)): string[] {
-  const { cwd, warn } = options;
+  const { cwd, note } = options;
   const listed = first('COMPOSE_FILE')?.split(first('COMPOSE_PATH_SEPARATOR') || delimiter);
   const named = (options.files?.length ? options.files : (listed ?? [])).filter((file) => file !== '');
   const absolute = named.map((file) => (file === standardInput ? file : resolve(cwd, file)));
-  return absolute.length > 0 ? absolute : findDefaultFiles(directoryOf(options.files ?? [], options), warn);
+  return absolute.length > 0 ? absolute : findDefaultFiles(directoryOf(options.files ?? [], options), note);
 }
 
 /** Where relative paths of the project start. Reads no Compose file. @throws ComposeError */
@@ -58,15 +58,15 @@ export function locateDirectory(options: ProjectOptions): string {
 
 /** Finds the files, the variables and the name of a project, as Docker does. @throws ComposeError */
 export function locateProject(options: ProjectOptions): ProjectSource {
-  const { warn } = options;
+  const { note } = options;
   // `.env` may set COMPOSE_FILE, so it is read before the files are known, and again beside the first file.
   const firstDirectory = directoryOf(options.files ?? [], options);
   const first = firstVariables(options);
   const files = locateFiles(options, first);
   const directory = directoryOf(files, options);
-  const variables = directory === firstDirectory ? first : withEnvFiles(first, envFilesIn(directory, options), warn);
+  const variables = directory === firstDirectory ? first : withEnvFiles(first, envFilesIn(directory, options), note);
   const documents = files.flatMap((file) => parseYamlTrees(readText(file), file));
-  const name = givenName(options, variables) ?? derivedName(documents, directory, variables, warn);
+  const name = givenName(options, variables) ?? derivedName(documents, directory, variables, note);
   return {
     name,
     directory,
@@ -82,16 +82,16 @@ export function projectNameOf(options: ProjectOptions): string {
 }
 
 /** Adds the variables of the files to `outer`, whose own values win. */
-export function withEnvFiles(outer: Lookup, files: readonly string[], warn: Warn): Lookup {
+export function withEnvFiles(outer: Lookup, files: readonly string[], note: Note): Lookup {
   const variables = new Map<string, string>();
-  for (const file of files) parseDotenv(readText(file), file, variables, { lookup: outer, warn });
+  for (const file of files) parseDotenv(readText(file), file, variables, { lookup: outer, note });
   return (name) => outer(name) ?? variables.get(name);
 }
 
 function firstVariables(options: ProjectOptions): Lookup {
   const environment = new Map(Object.entries(options.env));
   const files = envFilesIn(directoryOf(options.files ?? [], options), options);
-  return withEnvFiles((name) => environment.get(name), files, options.warn);
+  return withEnvFiles((name) => environment.get(name), files, options.note);
 }
 
 function directoryOf(files: readonly string[], { cwd, projectDirectory }: ProjectOptions): string {
@@ -106,11 +106,11 @@ function envFilesIn(directory: string, { cwd, env, envFiles = [] }: ProjectOptio
   return [join(directory, '.env')].filter(isReadableAsFile);
 }
 
-function findDefaultFiles(start: string, warn: Warn): string[] {
+function findDefaultFiles(start: string, note: Note): string[] {
   for (let directory = start; ; directory = dirname(directory)) {
     const firstOf = (candidates: readonly string[]): string[] => {
       const found = candidates.filter((name) => isReadableAsFile(join(directory, name)));
-      if (found.length > 1) warn(undefined, `${directory} has ${found.join(' and ')}; using ${found[0]}`);
+      if (found.length > 1) note(undefined, `${directory} has ${found.join(' and ')}; using ${found[0]}`);
       return found.slice(0, 1).map((name) => join(directory, name));
     };
     const main = firstOf(fileNames);
@@ -127,10 +127,10 @@ function givenName({ projectName, copy }: ProjectOptions, lookup: Lookup): strin
   throw new ComposeError(undefined, `"${name}" is no valid project name; ${rule}`);
 }
 
-function derivedName(documents: readonly YamlNode[], directory: string, lookup: Lookup, warn: Warn): string {
+function derivedName(documents: readonly YamlNode[], directory: string, lookup: Lookup, note: Note): string {
   const nodes = documents.map((document) => (document.kind === 'mapping' ? document.entries.get('name') : undefined));
   const node = nodes.findLast((one) => one?.kind === 'scalar');
-  const written = node === undefined ? '' : text.decode(node, { lookup, warn, directory, path: 'name' });
+  const written = node === undefined ? '' : text.decode(node, { lookup, note, directory, path: 'name' });
   const name = normalizeName(written) || normalizeName(basename(directory));
   if (name === '') throw new ComposeError(undefined, `${directory} gives the project no name; choose one with -p`);
   return name;

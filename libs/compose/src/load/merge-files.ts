@@ -58,7 +58,7 @@ function loadIncluded(entry: NonNullable<ComposeFile['include']>[number], scope:
     throw new ComposeError(position, `include is nested more than ${MAX_CHAIN} levels deep`);
   const directory = entry.project_directory ?? dirname(main);
   const envFiles = entry.env_file ?? [join(directory, '.env')].filter(isReadableAsFile);
-  const lookup = withEnvFiles(scope.lookup, envFiles, scope.warn);
+  const lookup = withEnvFiles(scope.lookup, envFiles, scope.note);
   const documents = entry.path.flatMap((file) => readDocuments(file, position));
   return mergeDocuments(documents, { ...scope, lookup, directory, including: [...scope.including, main] });
 }

@@ -14,7 +14,7 @@ export interface DecodeContext extends Interpolation {
 
 /** Why a key is not honoured. */
 export interface Limitation {
-  readonly severity: 'warning' | 'error';
+  readonly severity: 'note' | 'error';
   readonly reason: string;
 }
 
@@ -111,9 +111,9 @@ const anything: Shape<unknown> = {
   },
 };
 
-/** The project runs without this key, with a warning. */
-export function warning(reason: string): Shape<unknown> {
-  return { ...anything, limitation: { severity: 'warning', reason } };
+/** The project runs without this key, with a note. */
+export function withoutEffect(reason: string): Shape<unknown> {
+  return { ...anything, limitation: { severity: 'note', reason } };
 }
 
 /** The project cannot run with this key. */

@@ -33,7 +33,7 @@ export const command: Shape<string[]> = {
     if (split === undefined) throw new ComposeError(node.position, `${context.path} has a quote that is not closed`);
     if (split.rest !== '') {
       const reason = `no shell runs it, so it ends before "${split.rest[0]}", as in Docker; use sh -c "…"`;
-      context.warn(node.position, `${context.path}: ${reason}`);
+      context.note(node.position, `${context.path}: ${reason}`);
     }
     return split.words;
   },
@@ -76,9 +76,9 @@ export function portOrRange<T>(long: Shape<T>): Shape<T | T[]> {
 
 export const shortMount: Shape<ShortMount> = {
   decode(node, context) {
-    const warn = (option: string): void =>
-      context.warn(node.position, `${context.path}: the unknown option "${option}" has no effect`);
-    return scalar('[SOURCE:]TARGET[:OPTIONS]', (value) => parseMount(value, warn)).decode(node, context);
+    const note = (option: string): void =>
+      context.note(node.position, `${context.path}: the unknown option "${option}" has no effect`);
+    return scalar('[SOURCE:]TARGET[:OPTIONS]', (value) => parseMount(value, note)).decode(node, context);
   },
 };
 

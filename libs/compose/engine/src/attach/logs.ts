@@ -149,7 +149,7 @@ export class LogPrinter {
       await this.print(replica, Math.max(0, remaining), { previous: true, follow: false }, turn);
     } catch (error) {
       await turn;
-      this.session.reporter.sayProblem(`Warning: ${errorMessage(error)}`);
+      this.session.reporter.sayProblem(`Note: ${errorMessage(error)}`);
     }
   }
 

@@ -39,7 +39,7 @@ export function withOneOff(
   name: string,
   command: readonly string[],
   options: RunOptions & { readonly hasTerminal: boolean },
-  { cwd, warn }: ProjectOptions,
+  { cwd, note }: ProjectOptions,
 ): Project {
   if (networkOwnerOf(project.services, name) !== name)
     throw new UserError(`${name} shares the pod of another service, so it cannot run alone; use nestor compose exec`);
@@ -73,7 +73,7 @@ export function withOneOff(
     cap_add: options.capAdd,
     cap_drop: options.capDrop,
   };
-  const service = overrideService(base, keys, cwd, warn);
+  const service = overrideService(base, keys, cwd, note);
   for (const { type, source } of service.volumes ?? [])
     if (type === 'volume' && source && project.volumes[source] === undefined)
       throw new UserError(`the volume ${source} is not defined; add it under the top-level key "volumes"`);

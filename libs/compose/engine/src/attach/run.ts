@@ -104,7 +104,7 @@ class OneOffRun {
   /** For kubelets and older nodes, which do not wait for the client. */
   private async followLog(reason?: string): Promise<void> {
     const { session, pod } = this;
-    this.session.reporter.sayProblem(`Warning: the command gets no input, and this is its log: ${reason}`);
+    this.session.reporter.sayProblem(`Note: the command gets no input, and this is its log: ${reason}`);
     const emptyInput = {
       container: pod.spec?.containers[0]?.name ?? '',
       stdin: Readable.from([]),

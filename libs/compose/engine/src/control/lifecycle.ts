@@ -138,7 +138,7 @@ async function restartInOrder(selection: Selection, rolling: LiveObject[], optio
   const { objects, reporter } = selection;
   await checkContainerData(selection, selectWorkloads(selection));
   if (options.timeout !== undefined)
-    reporter.warn(undefined, `--timeout does not apply to ${formatServices(rolling)}, whose requests must finish`);
+    reporter.note(undefined, `--timeout does not apply to ${formatServices(rolling)}, whose requests must finish`);
   const restartOne = async (workload: LiveObject): Promise<boolean> => {
     if (rolling.includes(workload))
       await objects.patch(workload, { spec: { template: { metadata: { annotations: renewPods(workload) } } } });
@@ -160,7 +160,7 @@ export async function kill(session: Session, named: Named, options: { signal: st
   const pods = await listRunningPods(selection);
   if (pods.length === 0) return selection.reporter.say('No container to kill');
   if (cluster.local === undefined)
-    session.reporter.warn(undefined, 'only nodes with this version of Nestor send the signal');
+    session.reporter.note(undefined, 'only nodes with this version of Nestor send the signal');
   if (options.signal === 'SIGKILL') {
     checkWholePods(owned, named);
     return stopServices(selection, { isKilled: true });
@@ -337,7 +337,7 @@ async function startServices(
     });
   const observer = new Observer(selection, waitTimeout * 1000);
   await new ServiceStarter(services, objects, observer, {
-    warn: selection.reporter.warn,
+    note: selection.reporter.note,
     goal: wait ? 'healthy' : 'started',
   }).run();
 }

@@ -1,5 +1,5 @@
 import { resources } from '#api';
-import { labelValue, objectId, type Warn } from '#compose';
+import { labelValue, objectId, type Note } from '#compose';
 import { delay } from '#machinery';
 import { checkImportsEnded } from '../state/import-state';
 import { type Failure, type Observer } from '../state/observer';
@@ -14,7 +14,7 @@ export interface Startable extends Omit<OrderedService, 'isAwaited'> {
 
 export interface StartOptions {
   readonly goal: Goal;
-  readonly warn: Warn;
+  readonly note: Note;
   /** For a release that goes on: the services that it has started, each with whether it has reached the goal. */
   readonly alreadyStarted?: ReadonlyMap<string, boolean>;
   /** Called when a service's workload has been written, after each line about it, and when it has reached the goal. */
@@ -136,9 +136,9 @@ export class ServiceStarter {
   }
 
   private async start({ name, dependencies, start }: Startable, order: StartOrder): Promise<void> {
-    const { goal, warn, onProgress } = this.options;
+    const { goal, note, onProgress } = this.options;
     for (const dependency of dependencies.filter((one) => !order.isMet(one)))
-      warn(undefined, `${name} starts without ${dependency.name}, which has failed and is not required`);
+      note(undefined, `${name} starts without ${dependency.name}, which has failed and is not required`);
     if (start === undefined) return void this.applied.add(name);
     const change = await start();
     this.observer.say(`Service ${name} ${change}`);

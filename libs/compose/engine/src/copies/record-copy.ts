@@ -24,7 +24,7 @@ export async function recordCopy(
       positionOf(project.services[onHostNetwork], 'network_mode'),
       `services.${onHostNetwork}.network_mode: on the host's network, a copy would use the ports of the original; publish ports instead`,
     );
-  const directory = findDirectory({ ...source, warn: () => undefined }) ?? project.directory;
+  const directory = findDirectory({ ...source, note: () => undefined }) ?? project.directory;
   const built = Object.entries(project.services).flatMap(([name, service]) =>
     service.build ? [imageOf({ project, name, service }), ...(service.build.tags ?? [])] : [],
   );

@@ -25,7 +25,7 @@ export async function downProjectOrCopy(
   if (copy === undefined || host === undefined || named.length > 0 || options.volumes !== true)
     return down(session, named, options);
   if (!(await host.readRecords()).some((one) => isSameCopy(one, copy)))
-    session.reporter.warn(undefined, `no copy ${copy.name} is recorded; nestor compose ls lists the copies`);
+    session.reporter.note(undefined, `no copy ${copy.name} is recorded; nestor compose ls lists the copies`);
   await down(openWhole(session, copy), [], options);
   if (options.dryRun === true) return;
   await removeImages(session, host, copy);
@@ -44,7 +44,7 @@ export async function downProjectOrCopy(
  */
 async function checkOriginalIsMeant(session: Session, host: CopyHost, deletesVolumes: boolean): Promise<void> {
   const { client, clock, project, namespace } = session.objects;
-  const source = { ...session.source, warn: () => undefined };
+  const source = { ...session.source, note: () => undefined };
   const directory = findDirectory(source);
   const files = directory === undefined ? [] : locateFiles(source);
   const here = new ProjectObjects(client, clock, project, namespace, files);
@@ -57,7 +57,7 @@ async function checkOriginalIsMeant(session: Session, host: CopyHost, deletesVol
     throw new UserError(
       `this would delete the volumes of the original ${project}, which was started from other files; add --copy NAME for a copy, or --no-copy for the original`,
     );
-  if (worktree) session.reporter.warn(undefined, `this is ${project} as the worktree ${worktree} has started it`);
+  if (worktree) session.reporter.note(undefined, `this is ${project} as the worktree ${worktree} has started it`);
 }
 
 /**
@@ -133,6 +133,6 @@ function openWhole(session: Session, copy: CopyRecord): Session {
 async function removeImages({ reporter }: Pick<Session, 'reporter'>, host: CopyHost, copy: CopyRecord): Promise<void> {
   await host.removeImages(copy.images).catch((error: unknown) => {
     if (!(error instanceof UserError)) throw error;
-    reporter.warn(undefined, `the images of the copy ${copy.name} are kept: ${error.message}`);
+    reporter.note(undefined, `the images of the copy ${copy.name} are kept: ${error.message}`);
   });
 }

@@ -31,7 +31,7 @@ export async function confirmWorktree(
   const name = suggestName(worktrees.root, project.name);
   const situation = `${project.name} runs from the worktree ${first}`;
   if (prompt?.isInteractive !== true || prompt.confirm === undefined || flags.yes === true || flags.dryRun === true) {
-    reporter.warn(
+    reporter.note(
       undefined,
       `${situation}, so this command uses its data, and may replace its services; --copy ${name} runs a copy beside them`,
     );

@@ -80,7 +80,7 @@ class CopySeeder {
     const { project } = this.request;
     const owned = await this.original.owned();
     if (owned.length === 0)
-      this.session.reporter.warn(
+      this.session.reporter.note(
         undefined,
         `${this.copy.project} has nothing in the namespace ${this.copy.originalNamespace}, so the copy starts without data`,
       );

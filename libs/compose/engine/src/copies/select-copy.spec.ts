@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describeNewCopy, findCopy } from './select-copy';
 
 const root = realpathSync(mkdtempSync(join(tmpdir(), 'nestor-copies-')));
-const inDirectory = (path: string) => ({ cwd: join(root, path), env: {}, warn: () => undefined });
+const inDirectory = (path: string) => ({ cwd: join(root, path), env: {}, note: () => undefined });
 const createCopy = (path: string, copy = 'fix') => describeNewCopy(inDirectory(path), { copy });
 
 beforeAll(() => {

@@ -35,7 +35,7 @@ export function findCopy(
     .filter((one) => (copy === undefined ? one.ownsDirectory : one.name === copy))
     .filter((one) => one.originalNamespace === (namespace ?? one.originalNamespace));
   if (possible.length === 0) return undefined;
-  const source = { ...given, warn: () => undefined };
+  const source = { ...given, note: () => undefined };
   const directory = findDirectory(source);
   const here = possible.filter(
     (one) => directory !== undefined && belongsTo(one, directory) && one.projectNames.includes(projectNameOf(source)),
@@ -66,7 +66,7 @@ export async function describeNewCopy(
   { copy: name, namespace }: { readonly copy: string; readonly namespace?: string },
   open?: (project: string, namespace: string, files: readonly string[]) => ProjectObjects,
 ): Promise<CopyRecord> {
-  const source = { ...given, warn: () => undefined };
+  const source = { ...given, note: () => undefined };
   const candidates = listCandidates(source);
   const started =
     open && (await findStarted(candidates, (one) => open(one, namespace ?? objectName(one), locateFiles(source))));
@@ -94,7 +94,7 @@ export async function describeNewCopy(
 export function followWorktree(copy: CopyRecord): CopyRecord {
   const directory = copy.worktree && resolvePlace(copy.worktree);
   if (directory === undefined || existsSync(copy.directory)) return copy;
-  const name = unlessInvalid(() => projectNameOf({ cwd: directory, env: {}, warn: () => undefined }));
+  const name = unlessInvalid(() => projectNameOf({ cwd: directory, env: {}, note: () => undefined }));
   return { ...copy, directory, projectNames: [...new Set([...copy.projectNames, name ?? copy.project])] };
 }
 

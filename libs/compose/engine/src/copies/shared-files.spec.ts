@@ -16,8 +16,8 @@ function check(
   const files = { 'compose.yaml': JSON.stringify({ services: { db } }), [`data/${file}`]: '' };
   return withFiles(files, (directory) => {
     prepare?.(directory);
-    const project = loadProject({ cwd: directory, env: {}, warn: () => undefined });
-    const { services } = convertProject({ project, target: localCluster, warn: () => undefined });
+    const project = loadProject({ cwd: directory, env: {}, note: () => undefined });
+    const { services } = convertProject({ project, target: localCluster, note: () => undefined });
     const names = { name: 'fix', project: 'shop', originalNamespace: 'shop', projectNames: [], images: [] };
     const warnings: string[] = [];
     checkSharedFiles(services, {
@@ -25,7 +25,7 @@ function check(
       copy: { ...names, directory, ownsDirectory },
       imageVolumes: new Map([['db', imageVolumes]]),
       isNew: true,
-      warn: (_, text) => void warnings.push(text),
+      note: (_, text) => void warnings.push(text),
     });
     return warnings;
   });

@@ -1,7 +1,7 @@
 // A copy gets its own volumes, but the directories that it mounts are those of this machine.
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, posix, relative, resolve } from 'node:path';
-import { isWithin, type Project, ServiceContext, type ServicePlan, type Warn } from '#compose';
+import { isWithin, type Project, ServiceContext, type ServicePlan, type Note } from '#compose';
 import { type CopyRecord } from '../state/copy-host';
 import { locateInWorktree } from './worktrees';
 
@@ -17,7 +17,7 @@ interface SharedFilesCheck {
   readonly imageVolumes: ReadonlyMap<string, readonly string[]>;
   /** Whether the copy is being created. Later commands repeat no warning. */
   readonly isNew: boolean;
-  readonly warn: Warn;
+  readonly note: Note;
 }
 
 /**
@@ -26,11 +26,11 @@ interface SharedFilesCheck {
  */
 export function checkSharedFiles(
   services: readonly Pick<ServicePlan, 'name' | 'container' | 'workload'>[],
-  { project, copy, imageVolumes, isNew, warn }: SharedFilesCheck,
+  { project, copy, imageVolumes, isNew, note }: SharedFilesCheck,
 ): void {
   const ownRoot = resolve(project.directory, relative(locateInWorktree(project.directory)?.path ?? '', ''));
   for (const { name, container, workload } of services) {
-    const context = new ServiceContext({ project, warn, target: { namespace: '', isManaged: true } }, name);
+    const context = new ServiceContext({ project, note, target: { namespace: '', isManaged: true } }, name);
     const dataPaths = (imageVolumes.get(name) ?? []).map((path) => posix.resolve('/', path));
     for (const { name: volumeName, mountPath, readOnly } of container.volumeMounts ?? []) {
       const volume = workload.spec?.template.spec?.volumes?.find((one) => one.name === volumeName);
@@ -44,9 +44,9 @@ export function checkSharedFiles(
           'volumes',
           `the copy would write to the data of the original in ${source}; use a named volume, or a directory inside another worktree`,
         );
-      if (isNew && isShared) context.warn('volumes', `the copy shares the files in ${source} with the original`);
+      if (isNew && isShared) context.note('volumes', `the copy shares the files in ${source} with the original`);
       else if (isNew && hasData)
-        context.warn('volumes', `${source} is not a volume, so it gets no data from the original`);
+        context.note('volumes', `${source} is not a volume, so it gets no data from the original`);
     }
   }
 }

@@ -75,6 +75,6 @@ export async function unpackFiles(
       if (type === 'file') await pipeline(content, createWriteStream(file, { flags: 'wx', mode }));
       else await (type === 'symlink' ? symlink(Buffer.from(linkPath, 'latin1'), file) : link(locate(linkPath), file));
       await lutimes(file, mtime, mtime);
-    } else reporter.sayProblem(`Warning: ${reporter.escape(file)} is left out, because it is a special file`);
+    } else reporter.sayProblem(`Note: ${reporter.escape(file)} is left out, because it is a special file`);
   }
 }

@@ -154,7 +154,7 @@ async function planImports(
   const imageVolumes = cluster.local && new Map(project.selected.map((name) => [name, pathsOf(name)]));
   const claims = volumesByClaim(existing);
   const target = { ...machine, claims, imageVolumes, nodePaths: (await findNodePaths(objects, existing)).paths };
-  const plan = convertProject({ project, target, warn: reporter.warn });
+  const plan = convertProject({ project, target, note: reporter.note });
   const sources = new Map(Object.entries(project.volumes).map(([key, { name }]) => [key, name]));
   for (const { service, path, name } of anonymous) sources.set(`${service}:${path}`, name);
   const imports: VolumeImport[] = [];
@@ -168,7 +168,7 @@ async function planImports(
     const problem = service ? `Docker has no volume ${source}` : 'no active service mounts it as a claim';
     if (service && names.includes(source)) imports.push({ key, source, claim, service });
     else if (named.length > 0) throw new UserError(`cannot import ${key}: ${problem}`);
-    else reporter.warn(undefined, `${key} is not imported: ${problem}`);
+    else reporter.note(undefined, `${key} is not imported: ${problem}`);
   }
   if (imports.length === 0) throw new UserError(`Docker has no volumes of ${project.name} to import`);
   return { plan, imports };
@@ -198,7 +198,7 @@ async function warnIfOverfull({ objects, reporter }: Session, { key, claim }: Vo
   const size = live?.spec?.resources?.requests?.['storage'];
   if (size === undefined || bytes <= quantityToNumber(parseQuantity(size))) return;
   const problem = `${key} has ${formatBytes(bytes)} in a claim of ${size}, so its services are stopped when the disk is nearly full`;
-  reporter.warn(undefined, `${problem}; raise requests.storage with kubectl -n ${objects.namespace} edit pvc ${name}`);
+  reporter.note(undefined, `${problem}; raise requests.storage with kubectl -n ${objects.namespace} edit pvc ${name}`);
 }
 
 /**
@@ -228,7 +228,7 @@ async function receive({ reporter }: Session, { key }: VolumeImport, files: Cont
     throw new UserError(`the image's tar has cut off a file of ${key}; add --image debian`);
   const causes = 'a cluster without root needs subordinate IDs, and IDs above 2097151 need --image debian';
   if (await differs('%u:%g', [...owners]))
-    reporter.warn(undefined, `files of ${key} have lost their owners; ${causes}`);
+    reporter.note(undefined, `files of ${key} have lost their owners; ${causes}`);
   return bytes;
 }
 
@@ -263,7 +263,7 @@ function withClaim<T>(
   };
   const observer = new Observer(session, POD_START_MS);
   const hasStarted = ({ status }: LivePod): boolean => status?.phase !== 'Pending';
-  return new VolumeCopier(session.objects, observer, session.reporter.warn).withPod(
+  return new VolumeCopier(session.objects, observer, session.reporter.note).withPod(
     service.name,
     pod,
     hasStarted,

@@ -82,7 +82,7 @@ class ReleaseRun {
       takeSnapshots: claims.length > 0 ? takeSnapshots : undefined,
     });
     if (journal.status.snapshots !== undefined)
-      await this.recorder.warnOnFailure('cannot remove old snapshots', () => pruneVolumeSnapshots(objects));
+      await this.recorder.noteOnFailure('cannot remove old snapshots', () => pruneVolumeSnapshots(objects));
     await this.end(await this.recordSuccess(content));
   }
 
@@ -98,13 +98,13 @@ class ReleaseRun {
   private async begin(now: Snapshot): Promise<void> {
     const { objects, reporter } = this.session;
     const [records, releases = []] = await Promise.all([listRecords(objects), listReleaseObjects(objects)]);
-    const dependencies = await this.recorder.warnOnFailure('cannot read the order of the services', () =>
+    const dependencies = await this.recorder.noteOnFailure('cannot read the order of the services', () =>
       this.recorder.findDependencies(records),
     );
     let hasNoWayBack = false;
     if (this.job.spec.replaces !== true && isUnrecorded(now, records, releases)) {
       const facts = { status: judge(objects, now), author: '', command: '', dependencies: dependencies ?? {} };
-      const before = await this.recorder.warnOnFailure('cannot record what runs now', () =>
+      const before = await this.recorder.noteOnFailure('cannot record what runs now', () =>
         addRecord(objects, records, now, facts),
       );
       if (before === undefined) hasNoWayBack = true;

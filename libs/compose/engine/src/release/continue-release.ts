@@ -58,7 +58,7 @@ export async function continueRelease(release: Stored<Release>, access: Controll
     objects: new ProjectObjects(client, clock, spec.project, metadata.namespace ?? '', files, paths),
     reporter: {
       say: (text) => journal.log(text),
-      warn: (_, text) => journal.log(text, true),
+      note: (_, text) => journal.log(text, true),
       startProgress: () => ({ show: () => undefined, end: () => undefined }),
       escape: terminalText,
     },

@@ -104,7 +104,7 @@ export async function openFilesRollout(
     },
     async fillVolumes(observer) {
       await reportRetainedData(session, newClaims);
-      await new VolumeCopier(objects, observer, session.reporter.warn, pins).copyAll([
+      await new VolumeCopier(objects, observer, session.reporter.note, pins).copyAll([
         ...withGuests(content.services),
         ...(content.scheduled ?? []),
       ]);
@@ -165,6 +165,6 @@ async function checkLoadBalancers(
     const problem = `the ports of ${serviceOf(planned)} are not published`;
     observer.endWaiting();
     if (event) throw new UserError(`${problem}: ${reporter.escape(event.message ?? '')}; choose other ports`);
-    reporter.warn(undefined, `${problem} yet, because service/${key.name} has no address`);
+    reporter.note(undefined, `${problem} yet, because service/${key.name} has no address`);
   }
 }

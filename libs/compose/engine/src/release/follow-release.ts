@@ -42,7 +42,7 @@ export async function followRelease(
       const status: ReleaseStatus = release.status ?? {};
       for (const { text, isWarning } of status.log?.slice(reported) ?? []) {
         line.end();
-        if (isWarning) reporter.warn(undefined, text);
+        if (isWarning) reporter.note(undefined, text);
         else reporter.say(reporter.escape(text));
       }
       reported = Math.max(reported, status.log?.length ?? 0);

@@ -169,7 +169,7 @@ describe('a new version whose service has to wait', () => {
   it('is deployed with a warning if the ConfigMap is refused', async () => {
     shop.api.failNext('create', resources.configMaps, forbidden({ group: '', resource: 'configmaps' }, 'a', 'quota'));
     await up('b');
-    expect(shop.lines).toContainEqual(expect.stringMatching(/^Warning: the servers may remove the new images.*quota/));
+    expect(shop.lines).toContainEqual(expect.stringMatching(/^Note: the servers may remove the new images.*quota/));
     expect(versions()).toEqual(['b', 'b', 'b']);
   });
 

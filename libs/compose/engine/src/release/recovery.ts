@@ -175,7 +175,7 @@ export class ReleaseRecovery {
 
   private async willReturn(failedServices: readonly string[]): Promise<boolean> {
     if (this.journal.status.hasNoWayBack || !this.returnsByItself(failedServices)) return false;
-    const records = await this.recorder.warnOnFailure('cannot read the releases', () =>
+    const records = await this.recorder.noteOnFailure('cannot read the releases', () =>
       listRecords(this.session.objects),
     );
     return records?.some(({ status }) => status === 'deployed') === true;

@@ -37,7 +37,7 @@ export class ReleaseRecorder {
     const { id, author, spec } = this.job;
     const { objects, reporter } = this.session;
     const git = spec.git && { commit: spec.git.commit, subject: spec.git.subject, isDirty: spec.git.isDirty };
-    const record = await this.warnOnFailure('cannot record the release, so no rollback can return to it', async () => {
+    const record = await this.noteOnFailure('cannot record the release, so no rollback can return to it', async () => {
       const dependencies = await this.findDependencies(records);
       return addRecord(objects, records, await this.complete(snapshot, records), {
         id,
@@ -81,12 +81,12 @@ export class ReleaseRecorder {
     return (await this.readLastDeployed(records))?.dependencies ?? {};
   }
 
-  async warnOnFailure<T>(problem: string, work: () => Promise<T>): Promise<T | undefined> {
+  async noteOnFailure<T>(problem: string, work: () => Promise<T>): Promise<T | undefined> {
     try {
       return await work();
     } catch (error) {
       if (this.job.isTemporary(error)) throw error;
-      this.session.reporter.warn(undefined, `${problem}: ${errorMessage(error)}`);
+      this.session.reporter.note(undefined, `${problem}: ${errorMessage(error)}`);
       return undefined;
     }
   }

@@ -149,7 +149,7 @@ export class RestoreRollout implements Rollout {
         (one) => !listStorage(workload).includes(one),
       );
       if (left.length > 0)
-        reporter.warn(
+        reporter.note(
           undefined,
           `in ${source}, ${serviceOf(workload)} does not mount ${left.join(', ')}; that data stays, out of its reach`,
         );

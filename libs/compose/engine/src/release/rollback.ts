@@ -66,7 +66,7 @@ async function collectRollback(session: Session, options: RollbackOptions) {
   const rollout = new RestoreRollout(session, content, now, { jobs: options.jobs !== false });
   await rollout.checkContent(`release ${record.number}`);
   await rollout.checkAdmission();
-  if (record.status === 'failed') reporter.warn(undefined, `release ${record.number} failed when it was made`);
+  if (record.status === 'failed') reporter.note(undefined, `release ${record.number} failed when it was made`);
   const dataOwners = selectChangedDataOwners(now, content.manifests);
   return { record, content, releases, dataOwners, changes: rollout.describe(), liveDigest: now.digest };
 }

@@ -71,7 +71,7 @@ export async function runRollout(session: ApiSession, rollout: Rollout, run: Rol
     start: () =>
       new ServiceStarter(rollout.services, session.objects, observer, {
         goal: rollout.goal,
-        warn: session.reporter.warn,
+        note: session.reporter.note,
         alreadyStarted: listStarted(progress),
         onProgress: async (service, state) => mark('start', state, service),
       }).run(),
@@ -123,7 +123,7 @@ class RolloutSteps {
     await this.removeLast().catch((error: unknown) => {
       // The new version serves, so a former pod on a dead machine is no reason to go back.
       if (!(error instanceof UserError)) throw error;
-      this.session.reporter.warn(undefined, `${error.message}; the next up removes what is left`);
+      this.session.reporter.note(undefined, `${error.message}; the next up removes what is left`);
     });
     await this.rollout.verifyPorts?.(this.observer);
   }

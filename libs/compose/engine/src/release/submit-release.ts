@@ -98,7 +98,7 @@ async function findOrCreate(
     ({ spec }) => spec.cancel === undefined && spec.git !== undefined && spec.git.commit === submission.git?.commit,
   );
   if (ofCommit !== undefined && content.flags.replace !== true)
-    reporter.warn(
+    reporter.note(
       undefined,
       `${describeRelease(ofCommit)} has the same commit, but other images, variables or flags, or is not yours; this is a new release after it, and runs the Jobs again`,
     );
@@ -112,7 +112,7 @@ async function findOrCreate(
   }
   if (last !== undefined)
     throw new UserError(`cannot wait for ${describeRelease(last)}: ${cause}; try again when it has ended`);
-  reporter.warn(undefined, `this command carries out the release itself, so do not interrupt it: ${cause}`);
+  reporter.note(undefined, `this command carries out the release itself, so do not interrupt it: ${cause}`);
   return undefined;
 }
 

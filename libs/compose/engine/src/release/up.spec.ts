@@ -68,7 +68,7 @@ it('removes the services of another file only with --remove-orphans', async () =
   const other = { services: { mail: { image: 'mail', restart: 'always' } } };
   await shop.up(other, { file: 'other.yaml' });
   expect(await shop.list('Deployment')).toEqual(['deployment/db', 'deployment/mail', 'deployment/web']);
-  expect(shop.lines).toContain('Warning: kept the services db, web of other files; --remove-orphans removes them');
+  expect(shop.lines).toContain('Note: kept the services db, web of other files; --remove-orphans removes them');
   await shop.up(other, { file: 'other.yaml', removeOrphans: true });
   expect(await shop.list('Deployment')).toEqual(['deployment/mail']);
 });
@@ -131,7 +131,7 @@ it('warns of a new version that has restarted, although it runs at the end', asy
     return list(resource, options);
   });
   await shop.up(file({ web: { ...web, image: 'web:2' }, db }));
-  expect(shop.lines.filter((line) => line.includes('has exited'))).toEqual([expect.stringContaining('Warning: web')]);
+  expect(shop.lines.filter((line) => line.includes('has exited'))).toEqual([expect.stringContaining('Note: web')]);
 });
 
 it('repairs the selector of a Service that somebody has edited', async () => {

@@ -134,7 +134,7 @@ async function prepareCopy(
   const emptyVolumes = request.emptyVolumes === true;
   const isNew = isNewCopy(existing);
   if (emptyVolumes && !isNew)
-    reporter.warn(undefined, '--empty-volumes has no effect, because the copy exists; down --volumes deletes its data');
+    reporter.note(undefined, '--empty-volumes has no effect, because the copy exists; down --volumes deletes its data');
   if (isNew || plan.externals.length > 0)
     await seedCopy(session, cluster.local.copies, copy, { project, externals: plan.externals, emptyVolumes });
 }
@@ -232,7 +232,7 @@ function reportDowngrades({ reporter }: Session, prepared: PreparedUp, records: 
       records.find(({ images }) => images.split('\n').some((one) => one === line || one.startsWith(`${line} (`)));
     const earlier = findFirst(next);
     if (earlier !== undefined && earlier.number < (findFirst(formatServiceImages([live]))?.number ?? Infinity))
-      reporter.warn(
+      reporter.note(
         undefined,
         `${serviceOf(live)} returns to its image of release ${earlier.number}, which may not be able to read the data that it has written since`,
       );
@@ -246,7 +246,7 @@ function reportEndedMigrations({ reporter }: Session, { content, convergence, re
   for (const service of content.services.filter(({ name }) => awaited.includes(name))) {
     const live = convergence.findLive(service);
     if (live !== undefined && isRunningJob(live) && convergence.replaces(service))
-      reporter.warn(
+      reporter.note(
         undefined,
         `${service.name} of an earlier release is still running, and this release ends that run`,
       );
@@ -262,7 +262,7 @@ async function reportRestarts({ objects, reporter }: Session, plan: ReleasePlan)
   };
   for (const { service } of plan.services.filter(({ action }) => action === 'create' || action === 'replace'))
     if (pods.some((pod) => serviceOf(pod) === service && hasExited(pod)))
-      reporter.warn(
+      reporter.note(
         undefined,
         `${service} has exited since this release started it; check it with nestor why -n ${objects.namespace}`,
       );

@@ -72,7 +72,7 @@ it('does not blame the DNS record if the resolver fails', async () => {
     state: 'unknown',
     ids: [],
   });
-  expect(shop.lines).toEqual([`Warning: cannot check the DNS record of ${host}: silent`]);
+  expect(shop.lines).toEqual([`Note: cannot check the DNS record of ${host}: silent`]);
 });
 
 it.each([
@@ -117,7 +117,7 @@ it.each([
 it('only warns if the API fails', async () => {
   jest.spyOn(shop.session().objects.client, 'get').mockRejectedValue(apiError(503, 'ServiceUnavailable'));
   expect((await check({})).state).toBeUndefined();
-  expect(shop.lines).toEqual([expect.stringContaining('Warning: cannot check the domains')]);
+  expect(shop.lines).toEqual([expect.stringContaining('Note: cannot check the domains')]);
 });
 
 it('does not call an address wrong before the self-check has a result, since it may belong to another server', async () => {

@@ -43,7 +43,7 @@ export async function checkSites(
     return await new SiteCheck(session, network, request).run();
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    session.reporter.warn(undefined, `cannot check the domains: ${error.message}`);
+    session.reporter.note(undefined, `cannot check the domains: ${error.message}`);
     return undefined;
   }
 }
@@ -80,7 +80,7 @@ class SiteCheck {
     try {
       return await this.network.lookUp(host);
     } catch (error) {
-      this.session.reporter.warn(undefined, `cannot check the DNS record of ${host}: ${errorMessage(error)}`);
+      this.session.reporter.note(undefined, `cannot check the DNS record of ${host}: ${errorMessage(error)}`);
       return undefined;
     }
   }

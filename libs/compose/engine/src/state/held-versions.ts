@@ -33,13 +33,13 @@ export async function whileHoldingVersions(
     });
   } catch (error) {
     const problem = 'the servers may remove the new images if their services have to wait for long';
-    reporter.warn(undefined, `${problem}: ${errorMessage(error)}`);
+    reporter.note(undefined, `${problem}: ${errorMessage(error)}`);
   }
   try {
     await work();
   } finally {
     await ignoring(client.delete(resources.configMaps, key), 'NotFound').catch((error: unknown) =>
-      reporter.warn(undefined, `cannot delete the temporary configmap/${key.name}: ${errorMessage(error)}`),
+      reporter.note(undefined, `cannot delete the temporary configmap/${key.name}: ${errorMessage(error)}`),
     );
   }
 }

@@ -33,5 +33,5 @@ export async function waitForListener({ objects, reporter }: Session): Promise<v
     return listener === undefined ? outdated : listener.error;
   };
   const problem = await ignoring(wait(), 'Forbidden');
-  if (problem !== undefined) reporter.warn(undefined, `the services have no addresses below localhost: ${problem}`);
+  if (problem !== undefined) reporter.note(undefined, `the services have no addresses below localhost: ${problem}`);
 }

@@ -35,7 +35,7 @@ export async function checkServiceNames({ objects, source }: Session, named: rea
   if (missing === undefined) return;
   const isOnlyNamed = source.projectName !== undefined && source.files === undefined;
   if (isOnlyNamed) throw new UserError(`${objects.project} runs no service ${missing}${suggestion(missing, running)}`);
-  loadProject({ ...source, warn: () => undefined }, [missing, ...others]);
+  loadProject({ ...source, note: () => undefined }, [missing, ...others]);
 }
 
 export async function listRunningPods(objects: ProjectObjects, service: string): Promise<LivePod[]> {

@@ -41,7 +41,7 @@ export async function reportRetainedData(session: ApiSession, newClaims: readonl
   for (const name of newClaims) {
     const claim = formatKey(session.objects.namespace, name);
     if (volumes.unclaimed.some((data) => data.claim === claim && data.nodes.length > 0))
-      session.reporter.warn(
+      session.reporter.note(
         undefined,
         `the volume ${name} starts empty, but the data of the deleted one is retained. To bring it back: nestor volume undelete ${claim}`,
       );

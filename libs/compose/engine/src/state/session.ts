@@ -7,7 +7,7 @@ import {
   type Project,
   projectNameOf,
   type ProjectOptions,
-  type Warn,
+  type Note,
 } from '#compose';
 import { type Builder, type BuildRequest, type ImageReporter } from '#images/build';
 import { type PlanDialog } from '#plans';
@@ -16,7 +16,7 @@ import { type ProjectObjects } from './project-objects';
 
 /** Where the engine reports progress. Results are returned instead. */
 export interface Reporter extends ImageReporter {
-  readonly warn: Warn;
+  readonly note: Note;
   /** These get what containers write. The engine never ends them. */
   readonly stdout: Writable;
   readonly stderr: Writable;
@@ -95,7 +95,7 @@ export function describeProject({ objects, copy }: Pick<Session, 'objects' | 'co
 export interface ApiSession {
   readonly cluster: Pick<Cluster, 'client' | 'local'>;
   readonly objects: ProjectObjects;
-  readonly reporter: Pick<Reporter, 'say' | 'warn' | 'startProgress' | 'escape'>;
+  readonly reporter: Pick<Reporter, 'say' | 'note' | 'startProgress' | 'escape'>;
 }
 
 /** For `runPlan`. */
@@ -116,7 +116,7 @@ export interface FoundProject {
  * @param deletesVolumes makes the mistake an error, because only the file can tell which volumes are meant
  */
 export function findProject(source: ProjectOptions, deletesVolumes = false): FoundProject {
-  const silent = { ...source, warn: () => undefined };
+  const silent = { ...source, note: () => undefined };
   if (source.projectName && source.files === undefined) return { name: projectNameOf(silent) };
   let files = source.files;
   try {
@@ -126,7 +126,7 @@ export function findProject(source: ProjectOptions, deletesVolumes = false): Fou
   } catch (error) {
     if (!(error instanceof ComposeError) || (files && deletesVolumes)) throw error;
     const name = projectNameOf(silent);
-    source.warn(error.position, error.message);
+    source.note(error.position, error.message);
     return { name, files };
   }
 }

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { type PodTemplateSpec, resources } from '#api';
-import { type Manifest, oneOffLabel, type Target, type Warn } from '#compose';
+import { type Manifest, oneOffLabel, type Target, type Note } from '#compose';
 import { type DeepReadonly, ignoring, parseQuantity, quantityToNumber, UserError } from '#machinery';
 import { type HostPort, hostPortsOf } from '#pods';
 import { teamOf } from '#teams';
@@ -52,7 +52,7 @@ export async function describeLimits({ client, namespace }: ProjectObjects) {
 export async function checkFreePorts(
   objects: ProjectObjects,
   manifests: readonly Manifest[],
-  warn: Warn,
+  note: Note,
   furtherAdvice: readonly string[],
 ): Promise<void> {
   const tcpPortsOf = (pod: DeepReadonly<PodTemplateSpec>) =>
@@ -64,7 +64,7 @@ export async function checkFreePorts(
     if (own.includes(wanted.port)) return describePortHolder([wanted], oneOffs);
     const all = await ignoring(objects.client.list(resources.pods), 'Forbidden');
     const holder = describePortHolder([wanted], all?.items ?? []);
-    if (await isPortInUse(wanted.ip, wanted.port)) return holder ?? (await describeProgram(objects, wanted.port, warn));
+    if (await isPortInUse(wanted.ip, wanted.port)) return holder ?? (await describeProgram(objects, wanted.port, note));
     // Another node may have the port free.
     return holder && (await objects.client.list(resources.nodes)).items.length === 1 ? holder : undefined;
   };
@@ -81,11 +81,11 @@ export async function checkFreePorts(
 }
 
 /** Undefined if the port has the names below `localhost`, which then move to another one. */
-async function describeProgram(objects: ProjectObjects, port: number, warn: Warn): Promise<string | undefined> {
+async function describeProgram(objects: ProjectObjects, port: number, note: Note): Promise<string | undefined> {
   const listener = await readListener(objects);
   if (listener?.port !== String(port)) return 'it is in use; stop that program, or change ports';
   if (listener.isFixed === 'true') return 'the cluster has it as its --localhost-port; change one of the two ports';
-  warn(
+  note(
     undefined,
     `this project publishes port ${port}, so the addresses below localhost of all projects get another port`,
   );

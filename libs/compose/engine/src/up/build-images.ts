@@ -54,7 +54,7 @@ async function buildHere(services: Services, local: LocalCluster, request: Build
   const ids = new Map<string, string>();
   const images = await local.openImages();
   if (images.runtime === 'fake') {
-    reporter.warn(undefined, 'nothing is built, because the pods of this cluster are simulated');
+    reporter.note(undefined, 'nothing is built, because the pods of this cluster are simulated');
     return ids;
   }
   const builder = await unlessMissing(images.findBuilder(), request);
@@ -86,7 +86,7 @@ async function buildAndUpload(services: Services, request: BuildOptions): Promis
   const platforms = await remote.checkUpload([...builds.keys()]).catch((error: unknown) => {
     if (!(error instanceof UserError)) throw error;
     if (!hasReason(error.cause, 'NotFound') && (isForced || !hasReason(error.cause, 'Forbidden'))) throw error;
-    reporter.warn(
+    reporter.note(
       undefined,
       `nothing is built, so push ${[...builds.keys()].join(', ')} to a registry: ${error.message}`,
     );
@@ -111,7 +111,7 @@ async function buildAndUpload(services: Services, request: BuildOptions): Promis
 function unlessMissing(search: Promise<Builder>, { isForced, reporter }: BuildOptions): Promise<Builder | void> {
   return search.catch((error: unknown) => {
     if (isForced || !(error instanceof UserError)) throw error;
-    reporter.warn(
+    reporter.note(
       undefined,
       'nothing is built, because neither Docker, Podman nor buildah works; nestor image load adds images',
     );

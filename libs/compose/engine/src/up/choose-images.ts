@@ -1,5 +1,5 @@
 // Decides which images `up` and `run` build, and which versions their pods get.
-import { objectId, type Plan, type Warn } from '#compose';
+import { objectId, type Plan, type Note } from '#compose';
 import { type Pins, readLatestUploads, readPins, taggedName } from '#images/pins';
 import { findWorkload } from '../control/removal';
 import { isWithdrawn } from '../control/workload-control';
@@ -21,7 +21,7 @@ export async function chooseImages(
   const running = new Map(existing.flatMap(imageIdsOf));
   const isRemoteRun = cluster.local === undefined && request.oneOff !== undefined;
   const deployedPins =
-    request.oneOff === undefined ? new Map() : findDeployedPins(existing, request.oneOff, reporter.warn);
+    request.oneOff === undefined ? new Map() : findDeployedPins(existing, request.oneOff, reporter.note);
   const all = withGuests(plan.services);
   const keepsImages = isRemoteRun && request.build !== true;
   const isDeployed = ({ name, build }: (typeof all)[number]): boolean =>
@@ -51,7 +51,7 @@ export async function chooseImages(
 }
 
 /** The versions of uploaded images that the services run. If they differ, the service `preferred` wins. A withdrawn Job's version is the last resort. */
-function findDeployedPins(existing: readonly LiveObject[], preferred: string, warn: Warn): Pins {
+function findDeployedPins(existing: readonly LiveObject[], preferred: string, note: Note): Pins {
   const deployed: LiveWorkload[] = existing.filter(hasPods).map(asJob);
   const collectPins = (workloads: readonly LiveWorkload[]) =>
     workloads.flatMap(({ spec }) => [...readPins(spec?.template)]);
@@ -62,7 +62,7 @@ function findDeployedPins(existing: readonly LiveObject[], preferred: string, wa
   const own = collectPins([asJob(live)]);
   if (!isWithdrawn(live)) return new Map([...pins, ...own]);
   if (own.some(([image]) => !current.has(image)))
-    warn(undefined, `the deployed image of ${preferred} is from a release that has failed or was rolled back`);
+    note(undefined, `the deployed image of ${preferred} is from a release that has failed or was rolled back`);
   return pins;
 }
 
@@ -74,7 +74,7 @@ function findLive(existing: readonly LiveObject[], { workload }: Plan['services'
 async function reportHiddenBuilds({ objects, reporter }: Session, images: readonly string[]): Promise<void> {
   const names = [...new Set(images.flatMap((image) => taggedName(image) ?? []))];
   for (const image of (await readLatestUploads(objects.client, objects.namespace, names)).keys())
-    reporter.warn(
+    reporter.note(
       undefined,
       `pods run the upload of ${image}, and not the image on this machine; nestor image build -n ${objects.namespace} uploads a new one`,
     );

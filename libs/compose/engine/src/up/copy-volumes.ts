@@ -1,5 +1,5 @@
 import { resources } from '#api';
-import { anonymousClaimName, objectId, type ServicePlan, type Warn } from '#compose';
+import { anonymousClaimName, objectId, type ServicePlan, type Note } from '#compose';
 import { annotatePins, type Pins, selectPins } from '#images/pins';
 import { delay, KeyedMutex } from '#machinery';
 import { isPodTerminal } from '#pods';
@@ -17,14 +17,14 @@ const filledAnnotation = 'compose.nestor.dev/filled-from';
 const REMEMBERED_IMAGES = 50;
 
 /** Docker gives a service new anonymous volumes after `down`. Here it keeps them, and they may hide the files of a new image. */
-export function reportKeptVolumes(services: readonly ServicePlan[], existing: readonly LiveObject[], warn: Warn): void {
+export function reportKeptVolumes(services: readonly ServicePlan[], existing: readonly LiveObject[], note: Note): void {
   const filled = volumesByClaim(existing.filter(({ metadata }) => metadata?.annotations?.[filledAnnotation]));
   for (const { workload, objects } of services) {
     if (existing.some((one) => objectId(one) === objectId(workload))) continue;
     for (const [claim, volume] of volumesByClaim(objects)) {
       if (!filled.has(claim) || claim !== anonymousClaimName(volume)) continue;
       const advice = `if you want the image's files instead, up -V ${volume.split(':')[0]} deletes that data`;
-      warn(undefined, `the anonymous volume ${volume} still has the data of an earlier container; ${advice}`);
+      note(undefined, `the anonymous volume ${volume} still has the data of an earlier container; ${advice}`);
     }
   }
 }
@@ -36,7 +36,7 @@ export class VolumeCopier {
   constructor(
     private readonly objects: ProjectObjects,
     private readonly observer: Observer,
-    private readonly warn: Warn,
+    private readonly note: Note,
     /** The versions of uploaded images for the pods. */
     private readonly pins: Pins = new Map(),
   ) {}
@@ -102,7 +102,7 @@ export class VolumeCopier {
   private reportResult(service: string, { status }: LivePod): void {
     if (status?.phase === 'Succeeded') return;
     const reason = status?.containerStatuses?.[0]?.state?.terminated?.message?.trim().split('\n')[0] ?? status?.message;
-    this.warn(
+    this.note(
       undefined,
       `the new volumes of ${service} lack the image's files, which needs sh and cp in the image: ${reason}`,
     );

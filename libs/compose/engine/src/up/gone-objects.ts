@@ -1,4 +1,4 @@
-import { anonymousClaimName, objectId, type Plan, type Project, type Warn } from '#compose';
+import { anonymousClaimName, objectId, type Plan, type Project, type Note } from '#compose';
 import { isDeclared, selectRemovable, uses } from '../control/removal';
 import { hasPods, type LiveObject, type ProjectObjects, serviceOf, volumesByClaim } from '../state/project-objects';
 import { type FilesContent } from './files-content';
@@ -36,7 +36,7 @@ export function reportLeftVolumes(
   plan: Plan,
   existing: readonly LiveObject[],
   gone: readonly LiveObject[],
-  warn: Warn,
+  note: Note,
 ): void {
   const planned = volumesByClaim(plan.objects);
   const written = plan.services.map(({ workload }) => serviceOf(workload));
@@ -44,7 +44,7 @@ export function reportLeftVolumes(
   for (const [claim, volume] of volumesByClaim(existing)) {
     const wasMounted = ending.some((one) => uses(one, { kind: 'PersistentVolumeClaim', metadata: { name: claim } }));
     if (wasMounted && claim === anonymousClaimName(volume) && !planned.has(claim))
-      warn(
+      note(
         undefined,
         `the anonymous volume ${volume} is no longer mounted; its data stays in the claim ${claim}, and is not copied`,
       );

@@ -1,4 +1,4 @@
-import { isReplicated, labelValue, type Project, type ServicePlan, type Warn } from '#compose';
+import { isReplicated, labelValue, type Project, type ServicePlan, type Note } from '#compose';
 import { errorMessage, UserError } from '#machinery';
 import { findContainerData, unmountedPaths } from '../state/container-data';
 import { type ProjectObjects } from '../state/project-objects';
@@ -24,7 +24,7 @@ interface ImageVolumesRequest {
   readonly project: Project;
   readonly objects: ProjectObjects;
   readonly copier: VolumeCopier;
-  readonly warn: Warn;
+  readonly note: Note;
   /** Overrides `pull_policy`. */
   readonly pull?: keyof typeof pullPolicies;
 }
@@ -33,7 +33,7 @@ interface ImageVolumesRequest {
 export async function findImageVolumes(
   services: readonly Pick<ServicePlan, 'name' | 'container' | 'pullPod' | 'build'>[],
   images: LocalImages,
-  { project, objects, copier, warn, pull }: ImageVolumesRequest,
+  { project, objects, copier, note, pull }: ImageVolumesRequest,
 ): Promise<ImageVolumes> {
   // Services often share an image. After a pull, it is read again.
   const inspections = new Map<string, ReturnType<LocalImages['inspect']>>();
@@ -58,7 +58,7 @@ export async function findImageVolumes(
     const present = imagePullPolicy === 'Always' && build === undefined ? undefined : await read(container.image);
     const image = present ?? (await copier.run(name, pod).then(() => images.inspect(container.image ?? '')));
     if (image === undefined)
-      return warn(
+      return note(
         undefined,
         `the image of ${name} is on another machine; list its VOLUMEs under volumes to keep their data`,
       );
@@ -73,7 +73,7 @@ export async function findImageVolumes(
     if (inContainer.length > 0) found.inContainer.set(name, inContainer);
     else if (paths.length === 0) return;
     else if (!isReplicated(service)) found.claimed.set(name, paths);
-    else warn(undefined, `${name} has replicas, so the data in VOLUME ${paths.join(', ')} ends with each container`);
+    else note(undefined, `${name} has replicas, so the data in VOLUME ${paths.join(', ')} ends with each container`);
   });
   const errors = (await Promise.allSettled(searches)).flatMap((one): unknown =>
     one.status === 'rejected' ? one.reason : [],

@@ -33,7 +33,7 @@ function inspect(shop: Shop, services: readonly object[]) {
   const inspector = new ImageInspector({
     objects: session.objects,
     observer,
-    warn: session.reporter.warn,
+    note: session.reporter.note,
     existing: shop.api.list(resources.pods) as never,
     uploads: new Map(),
     pulled: new Set(),

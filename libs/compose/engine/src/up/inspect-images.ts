@@ -1,6 +1,6 @@
 // A node reads the images of a remote cluster, because only nodes have its mirrors, logins and uploads.
 import { randomBytes } from 'node:crypto';
-import { isReplicated, objectId, type Project, roleLabel, type ServicePlan, type Target, type Warn } from '#compose';
+import { isReplicated, objectId, type Project, roleLabel, type ServicePlan, type Target, type Note } from '#compose';
 import { inspectAnnotation, type Pins, readInspection, taggedName } from '#images/pins';
 import { delay, errorMessage, getOrCreate, hasReason, UserError } from '#machinery';
 import { isPodTerminal } from '#pods';
@@ -30,7 +30,7 @@ export type FactsByService = ReadonlyMap<string, ImageFactsByName>;
 interface InspectionRequest {
   readonly objects: ProjectObjects;
   readonly observer: Observer;
-  readonly warn: Warn;
+  readonly note: Note;
   readonly existing: readonly LiveObject[];
   /** The version of each uploaded image that new pods get. */
   readonly uploads: Pins;
@@ -101,7 +101,7 @@ export class ImageInspector {
   private readonly copier: VolumeCopier;
 
   constructor(private readonly request: InspectionRequest) {
-    this.copier = new VolumeCopier(request.objects, request.observer, request.warn, request.uploads);
+    this.copier = new VolumeCopier(request.objects, request.observer, request.note, request.uploads);
   }
 
   /** Rejects with `UserError` if an image cannot be pulled. No service has been changed then. */
@@ -149,7 +149,7 @@ export class ImageInspector {
       cause = errorMessage(error).split('\n')[0] ?? '';
     }
     const effect = 'so its tag is not fixed to a digest, and a new VOLUME or HEALTHCHECK in it does not count';
-    this.request.warn(undefined, `cannot read the image ${container.image} (${cause}), ${effect}`);
+    this.request.note(undefined, `cannot read the image ${container.image} (${cause}), ${effect}`);
     return undefined;
   }
 
@@ -190,7 +190,7 @@ export class ImageInspector {
 export function applyImageFacts(
   services: readonly ServicePlan[],
   facts: FactsByService,
-  { project, warn, oneOff }: { readonly project: Project; readonly warn: Warn; readonly oneOff?: string },
+  { project, note, oneOff }: { readonly project: Project; readonly note: Note; readonly oneOff?: string },
 ): Pick<Target, 'imageVolumes' | 'imageHealthChecks'> {
   const imageVolumes = new Map<string, readonly string[]>();
   const imageHealthChecks = new Map<string, object | undefined>();
@@ -201,7 +201,7 @@ export function applyImageFacts(
     const paths = unmountedPaths(image?.volumes, container, { isEngine: false });
     if (paths.length === 0 || name === oneOff) continue;
     if (!isReplicated(project.services[name] ?? {})) imageVolumes.set(name, paths);
-    else warn(undefined, `${name} has replicas, so the data in VOLUME ${paths.join(', ')} ends with each container`);
+    else note(undefined, `${name} has replicas, so the data in VOLUME ${paths.join(', ')} ends with each container`);
   }
   return { imageVolumes, imageHealthChecks };
 }

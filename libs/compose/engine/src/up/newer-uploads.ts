@@ -1,5 +1,5 @@
 // A release runs one version of each uploaded image. Otherwise a new migration could run under the old application.
-import { type ServicePlan, type Warn } from '#compose';
+import { type ServicePlan, type Note } from '#compose';
 import { type Pins, readPins, taggedName } from '#images/pins';
 import { asJob, hasPods, type LiveObject, serviceOf } from '../state/project-objects';
 import { type Convergence } from './convergence';
@@ -50,7 +50,7 @@ export function chooseUploads({ services, existing, latest, convergence, request
 export function reportEarlierUploads(
   { services, existing, latest }: UploadFacts,
   { taken, left }: UploadChoice,
-  warn: Warn,
+  note: Note,
 ): void {
   const selected = services.map(({ workload }) => serviceOf(workload));
   for (const [image, id] of latest) {
@@ -61,7 +61,7 @@ export function reportEarlierUploads(
       .filter((name) => left.has(image) || !selected.includes(name));
     if (names.length === 0) continue;
     const command = `nestor compose up --no-build --no-deps --pull always ${names.join(' ')}`;
-    warn(undefined, `${image} has a newer upload than the one in ${names.join(', ')}; to deploy it, run: ${command}`);
+    note(undefined, `${image} has a newer upload than the one in ${names.join(', ')}; to deploy it, run: ${command}`);
   }
 }
 

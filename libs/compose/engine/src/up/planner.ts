@@ -58,13 +58,13 @@ export class Planner {
 
   convert({ imageIds, pins }: BuiltImages, fromImages?: Partial<Target>): Plan {
     this.pins = pins;
-    const { project, target, warn, request } = this.given;
+    const { project, target, note, request } = this.given;
     const { oneOff, named } = request;
     if (target.forbidsHost && project.services[oneOff ?? '']?.ports?.length)
       throw new UserError(
         'run cannot publish ports, because the namespace forbids host ports; use kubectl port-forward',
       );
-    let plan = convertProject({ project, warn, target: { ...target, ...fromImages } });
+    let plan = convertProject({ project, note, target: { ...target, ...fromImages } });
     if (isDeployed(target)) plan = this.withSecrets(plan, imageIds);
     if (oneOff !== undefined) plan = withoutNetworkObjects(plan, oneOff);
     if (request.deps === false && named.length > 0) plan = withoutDependencies(plan, named);
@@ -75,13 +75,13 @@ export class Planner {
   }
 
   reportVisibleValues({ services }: Plan): void {
-    const { project, target, warn } = this.given;
+    const { project, target, note } = this.given;
     if (!isDeployed(target)) return;
-    reportVisiblePasswords(project, this.checked, warn);
+    reportVisiblePasswords(project, this.checked, note);
     const problem = 'an older version has started it, so viewers can read its variables and copied files';
     for (const one of services)
       if (!one.objects.some(saltOf) && withPrivateValues(one, []) !== one)
-        warn(undefined, `services.${one.name}: ${problem}; down and up move them to Secrets`);
+        note(undefined, `services.${one.name}: ${problem}; down and up move them to Secrets`);
   }
 
   /** A service that an older version has started keeps its containers until it changes, because they may have data. */
@@ -117,7 +117,7 @@ export class Planner {
     if (this.given.request.oneOff === undefined)
       checkFreeDomains(plan.objects, selectOrphans(this.given.project, existing, this.given.findGone(plan)));
     if (target.local !== undefined && target.isSimulated !== true)
-      await checkFreePorts(objects, manifests, this.given.warn, this.adviseCopy());
+      await checkFreePorts(objects, manifests, this.given.note, this.adviseCopy());
     // Without the namespace, the cluster can check nothing.
     if (!target.hasNamespace && this.given.request.dryRun === true) return;
     if (!target.hasNamespace) await ensureNamespace(objects, plan.namespace);

@@ -1,6 +1,6 @@
 // The part of `up` that needs the files and the builder. It changes no service.
 import { type Deployment, resources } from '#api';
-import { type Plan, type Project, type Target, type Warn } from '#compose';
+import { type Plan, type Project, type Target, type Note } from '#compose';
 import { imageNamesOf, type Pins, readPins, uploadedImages } from '#images/pins';
 import { ApiError, ignoring, UserError } from '#machinery';
 import { declaredDependencies } from '../control/lifecycle';
@@ -81,10 +81,10 @@ interface ImagePlan extends BuiltImages {
  */
 export async function prepareUp(session: Session, given: Project, givenFlags: UpRequest): Promise<PreparedUp> {
   const { cluster, objects, copy } = session;
-  const { warn } = session.reporter;
+  const { note } = session.reporter;
   const facts = await readCluster(session, givenFlags);
   const { existing, target, releases, uploads } = facts;
-  if (cluster.local !== undefined && givenFlags.dryRun !== true) checkRuntime(target, warn);
+  if (cluster.local !== undefined && givenFlags.dryRun !== true) checkRuntime(target, note);
   // An earlier copy with this name may have left images of other files.
   const flags =
     copy !== undefined && isNewCopy(existing) ? { ...givenFlags, build: givenFlags.build ?? true } : givenFlags;
@@ -98,7 +98,7 @@ export async function prepareUp(session: Session, given: Project, givenFlags: Up
   const dependencies = declaredDependencies(project);
   const goneFrom = (plan: Plan): LiveObject[] => findGone(objects, { ...plan, dependencies, flags: request }, existing);
   const original = copy && openOriginal(objects, copy);
-  const planner = new Planner({ ...facts, project, warn, objects, original, request, findGone: goneFrom });
+  const planner = new Planner({ ...facts, project, note, objects, original, request, findGone: goneFrom });
   const preparation = { ...facts, session, project, request, planner };
   const {
     plan,
@@ -114,7 +114,7 @@ export async function prepareUp(session: Session, given: Project, givenFlags: Up
       copy,
       imageVolumes: volumes.declared,
       isNew: isNewCopy(existing),
-      warn,
+      note,
     });
   const scheduled = plan.services.filter(({ schedule }) => schedule !== undefined);
   const keepsVersions = request.dryRun === true || request.build === false || keepsDeployedImages(request);
@@ -123,10 +123,10 @@ export async function prepareUp(session: Session, given: Project, givenFlags: Up
     await objects.check(cronJob);
   const gone = goneFrom(plan);
   if (request.oneOff === undefined) {
-    reportLeftVolumes(plan, existing, gone, warn);
+    reportLeftVolumes(plan, existing, gone, note);
     const orphans = selectOrphans(project, existing, gone).filter(isWorkload);
     if (orphans.length > 0)
-      warn(undefined, `kept the services ${formatServices(orphans)} of other files; --remove-orphans removes them`);
+      note(undefined, `kept the services ${formatServices(orphans)} of other files; --remove-orphans removes them`);
   }
   // A scheduled service stays in this list only as the target of `run`, which needs its pod template.
   const services = plan.services
@@ -140,16 +140,16 @@ export async function prepareUp(session: Session, given: Project, givenFlags: Up
     uploads,
     flags: request,
   });
-  if (volumes !== undefined) protectContainerData(services, volumes, convergence, request, warn);
+  if (volumes !== undefined) protectContainerData(services, volumes, convergence, request, note);
   const isForced = (name: string): boolean => isRecreated(name, request);
   const unstable = convergence.withoutStableAddress().filter((name) => !isForced(name));
   if (unstable.length > 0)
-    warn(
+    note(
       undefined,
       `an older version has started ${unstable.join(', ')}, whose addresses change with each new container; run up --force-recreate once, or restart clients such as nginx`,
     );
   const renewed = request.renewAnonVolumes === true ? services.flatMap(memberNames).filter(isForced) : [];
-  if (request.renewAnonVolumes !== true) reportKeptVolumes(plan.services, existing, warn);
+  if (request.renewAnonVolumes !== true) reportKeptVolumes(plan.services, existing, note);
   const keepsFailure = (name: string): boolean =>
     memberNames(services.find((one) => one.name === name)!).some((member) =>
       ['pause', 'continue'].includes(project.services[member]?.deploy?.update_config?.failure_action ?? ''),
@@ -176,12 +176,12 @@ export async function prepareUp(session: Session, given: Project, givenFlags: Up
   return { content, plan, convergence, existing, pods: facts.pods, releases };
 }
 
-function checkRuntime({ lacksRuntime, isSimulated }: ClusterFacts['target'], warn: Reporter['warn']): void {
+function checkRuntime({ lacksRuntime, isSimulated }: ClusterFacts['target'], note: Reporter['note']): void {
   if (lacksRuntime === true)
     throw new UserError(
       'no service can run, because the cluster has no container runtime; nestor status has the reason',
     );
-  if (isSimulated === true) warn(undefined, 'the pods of this cluster are simulated, so none of your code runs');
+  if (isSimulated === true) note(undefined, 'the pods of this cluster are simulated, so none of your code runs');
 }
 
 /** All at once, because each request is a round trip. */
@@ -227,14 +227,14 @@ async function buildOrKeep({ session, existing, request }: Preparation, draft: P
 async function planWithLocalImages(preparation: Preparation): Promise<ImagePlan> {
   const { session, project, request, planner, existing, target } = preparation;
   const { objects, cluster } = session;
-  const { warn } = session.reporter;
+  const { note } = session.reporter;
   const draft = await planner.plan(deployedImages(existing));
   const chosen = await buildOrKeep(preparation, draft);
   const images = target.isSimulated ? undefined : await cluster.local?.openImages();
   if (!target.isSimulated && images === undefined)
-    warn(undefined, "on this cluster, an image's VOLUME keeps its data only if it is listed under volumes");
-  const copier = new VolumeCopier(objects, new Observer(session, request.waitTimeout * 1000), warn, chosen.pins);
-  const search = { project, objects, copier, warn, pull: request.pull };
+    note(undefined, "on this cluster, an image's VOLUME keeps its data only if it is listed under volumes");
+  const copier = new VolumeCopier(objects, new Observer(session, request.waitTimeout * 1000), note, chosen.pins);
+  const search = { project, objects, copier, note, pull: request.pull };
   const volumes = images && (await findImageVolumes(withGuests(draft.services), images, search));
   if (request.oneOff !== undefined)
     for (const paths of [volumes?.claimed, volumes?.inContainer]) paths?.delete(request.oneOff);
@@ -250,10 +250,10 @@ async function planWithLocalImages(preparation: Preparation): Promise<ImagePlan>
 async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
   const { session, project, request, planner, existing, uploads: latest = new Map() } = preparation;
   const { objects } = session;
-  const { warn } = session.reporter;
+  const { note } = session.reporter;
   const asInFiles = planner.convert(deployedImages(existing), { readsImagesLater: true }).services;
   const targetWith = (facts: FactsByService) =>
-    applyImageFacts(asInFiles, facts, { project, warn, oneOff: request.oneOff });
+    applyImageFacts(asInFiles, facts, { project, note, oneOff: request.oneOff });
   const recorded = readDeployedFacts(asInFiles, existing, request.oneOff);
   const deployed = withDeployedDeclarations(asInFiles, recorded, recorded);
   const asDeployed = { ...targetWith(deployed), readsImagesLater: true };
@@ -264,7 +264,7 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
     new Convergence(objects, { services, existing, pins, uploads: latest, flags: request });
   const uploadFacts = { services, existing, latest, request, convergence: converge(built.pins) };
   const newer = chooseUploads(uploadFacts);
-  reportEarlierUploads(uploadFacts, newer, warn);
+  reportEarlierUploads(uploadFacts, newer, note);
   const chosen = { ...built, pins: new Map([...newer.taken, ...built.pins]) };
   if (request.dryRun === true) return { ...chosen, plan: draft, facts: deployed };
 
@@ -285,7 +285,7 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
   );
   const uploads = new Map([...latest, ...newer.left, ...kept, ...chosen.pins]);
   const observer = new Observer(session, request.waitTimeout * 1000);
-  const inspector = new ImageInspector({ objects, observer, warn, existing, uploads, pulled });
+  const inspector = new ImageInspector({ objects, observer, note, existing, uploads, pulled });
   const read = await inspector.inspect(outdated, deployed).catch((error: unknown) => {
     if (error instanceof ApiError && error.code >= 500) throw new UserError(`${error.message}. No service was changed`);
     throw error instanceof ServiceFailure
@@ -298,7 +298,7 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
   for (const service of outdated.filter((one) => !deployed.has(one.name) && convergence.findLive(one))) {
     const paths = fromImages.imageVolumes?.get(service.name)?.join(', ');
     if (paths)
-      warn(
+      note(
         undefined,
         `the data of ${service.name} in VOLUME ${paths} ends with its present container; the new one gets a volume`,
       );
@@ -318,7 +318,7 @@ function protectContainerData(
   { inContainer }: ImageVolumes,
   convergence: Convergence,
   request: UpRequest,
-  warn: Warn,
+  note: Note,
 ): void {
   for (const service of services) {
     const isKept =
@@ -329,7 +329,7 @@ function protectContainerData(
       const problem = `${name} has the data of ${inContainer.get(name)?.join(', ')} in its container`;
       const remedy = 'save what you need with nestor compose exec; then down and up give it a new volume';
       if (!isKept) throw new UserError(`${problem}, and replacing the container would delete it; ${remedy}`);
-      warn(undefined, `${problem}, where a crash deletes it; ${remedy}`);
+      note(undefined, `${problem}, where a crash deletes it; ${remedy}`);
     }
   }
 }

@@ -42,6 +42,6 @@ it.each([
   ['PASSWORD=postgres', { environment: { PASSWORD: '${PASSWORD}' } }],
   ['KEYCLOAK_HOST=login.example', { command: ['serve', '${KEYCLOAK_HOST}'] }],
   ['KEY_FILE=/run/secrets/key', { command: ['serve', '${KEY_FILE}'] }],
-])('does not warn about %s with %j', (variable, keys) => {
+])('does not note about %s with %j', (variable, keys) => {
   expect(warnedAbout(variable, keys)).toEqual([]);
 });

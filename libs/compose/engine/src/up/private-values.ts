@@ -9,7 +9,7 @@ import {
   projectLabel,
   serviceLabel,
   type ServicePlan,
-  type Warn,
+  type Note,
 } from '#compose';
 import { isConfigMapKey, isObject } from '#machinery';
 import { type LiveObject, serviceOf } from '../state/project-objects';
@@ -85,7 +85,7 @@ export function withPrivateValues(service: ServicePlan, existing: readonly LiveO
 }
 
 /** Commands, health checks, labels and configs cannot refer to a Secret. */
-export function reportVisiblePasswords({ variables }: Project, manifests: readonly Manifest[], warn: Warn): void {
+export function reportVisiblePasswords({ variables }: Project, manifests: readonly Manifest[], note: Note): void {
   // Only a service that an older version has started has its copied files in a ConfigMap. It gets a warning of its own.
   const isCopiedFiles = (manifest: Manifest): boolean => manifest.kind === 'ConfigMap' && Boolean(serviceOf(manifest));
   const texts = manifests.filter((one) => one.kind !== 'Secret' && !isCopiedFiles(one)).flatMap(collectTexts);
@@ -98,7 +98,7 @@ export function reportVisiblePasswords({ variables }: Project, manifests: readon
       texts.some((text) => text.includes(value)) ||
       (unquoted.length >= SHORTEST_PASSWORD && unquotedTexts.some((text) => text.includes(unquoted)));
     if (isVisible)
-      warn(undefined, `the variable ${name} has a value that viewers of the namespace can read; ${advice}`);
+      note(undefined, `the variable ${name} has a value that viewers of the namespace can read; ${advice}`);
   }
 }
 

@@ -9,12 +9,12 @@ export async function buildProject(
   flags: readonly string[],
   { cluster, namespace, reporter }: { cluster: Partial<Cluster>; namespace: string; reporter: Reporter },
 ): Promise<void> {
-  const { warn } = reporter;
+  const { note } = reporter;
   const services = project.selected.flatMap((name) => {
-    const plan = buildOf(new ServiceContext({ project, warn, target: { namespace, isManaged: true } }, name));
+    const plan = buildOf(new ServiceContext({ project, note, target: { namespace, isManaged: true } }, name));
     return plan === undefined ? [] : [{ name, build: { ...plan, flags: [...plan.flags, ...flags] } }];
   });
-  if (services.length === 0) return warn(undefined, 'no service has the key build');
+  if (services.length === 0) return note(undefined, 'no service has the key build');
   await buildImages(services, { cluster, namespace, reporter, isForced: true, runningIds: new Set() });
 }
 
