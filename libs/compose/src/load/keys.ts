@@ -137,6 +137,7 @@ const port = mapping(
     mode: oneOf('ingress', 'host'),
     name: text,
     app_protocol: text,
+    'x-nestor': mapping({ public: boolean }),
   },
   ['target'],
 );
@@ -212,6 +213,9 @@ const domain = matching(
 /** A file for staging must not inherit the domains of production. */
 const domains = replaced(oneOrList(list<string>(domain, (name) => name)));
 
+/** All published ports of a service, none, or those with the given numbers. A later file replaces the value. */
+const publicPorts = orShort<boolean | number[]>(replaced(list<number>(count)), boolean);
+
 export const serviceShape = mapping({
   // What runs
   image: text,
@@ -280,6 +284,7 @@ export const serviceShape = mapping({
     domain: domains,
     redirect_from: domains,
     port: count,
+    public: publicPorts,
     compression: boolean,
     max_body_size: bytes,
     timeout: duration,
