@@ -10,7 +10,7 @@ const PIPED_ANSWER_MS = 3000;
 
 /** How a command talks to the person who runs it. */
 export interface Dialog extends PlanDialog {
-  readonly warn: (text: string) => void;
+  readonly note: (text: string) => void;
   /** Absent if the person is on this machine. */
   readonly ssh?: SshCaller;
 }
@@ -18,7 +18,7 @@ export interface Dialog extends PlanDialog {
 /** Looks up `console` at each call, because `reserveStandardOutput` replaces it. */
 export const terminalDialog: Dialog = {
   say: (text) => console.log(addClusterFlags(text)),
-  warn: (text) => console.error(addClusterFlags(text)),
+  note: (text) => console.error(addClusterFlags(text)),
   confirm: isConfirmed,
   // A script that captures the output would wait for the answer to a question that nobody sees.
   isInteractive: isatty(0) && isatty(1),

@@ -51,7 +51,7 @@ export async function showBackups(
     throw new UserError(
       'only root on a server can list a location; use --ssh root@SERVER in place of --context or --kubeconfig',
     );
-  const remote = await servers?.list<BackupList>('backups', undefined, terminalDialog.warn);
+  const remote = await servers?.list<BackupList>('backups', undefined, terminalDialog.note);
   for (const warning of remote?.warnings ?? []) console.error(`Note: ${warning}.`);
   const backups = remote?.items ?? (await backupsIn(options).list(location, options));
   if (options.output === 'json') return printJson(backups);

@@ -83,7 +83,7 @@ export class ClusterBackups {
     const isWanted = (state: BackupState): boolean => dueAt(schedule, state) <= systemClock.now();
     try {
       await withInterruption((signal) =>
-        takeBackup(server, { say: this.dialog.warn, signal: AbortSignal.any([signal, closed.signal]), isWanted }),
+        takeBackup(server, { say: this.dialog.note, signal: AbortSignal.any([signal, closed.signal]), isWanted }),
       );
     } catch (error) {
       if (!(error instanceof LockHeldError)) throw error;
@@ -128,6 +128,6 @@ export class ClusterBackups {
   }
 
   private note(message: string): void {
-    this.dialog.warn(`Note: ${message}.`);
+    this.dialog.note(`Note: ${message}.`);
   }
 }

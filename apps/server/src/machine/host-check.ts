@@ -97,6 +97,6 @@ export class HostCheck {
       lines.push('Without --dry-run, the command installs what is missing.');
     else if (packages.length > 0) lines.push('To install what is missing:', `  ${adviseInstall(packages)}`);
     if (this.hasFailed) throw new UserError(['this machine has failed the check:', ...lines].join('\n'));
-    if (lines.length > 0) dialog?.warn(['nestor: the check of this machine has warnings:', ...lines].join('\n'));
+    if (lines.length > 0) dialog?.note(['nestor: the check of this machine has warnings:', ...lines].join('\n'));
   }
 }

@@ -71,7 +71,7 @@ export async function checkApiAddress(
       if (verdict === 'fine' || cluster.self.version === undefined) return;
       if (verdict === 'gone' && mayEdit) return await moveContext(dialog, contexts, context, server, cluster.apiUrl);
       const command = formatMove(context, cluster.apiUrl);
-      return dialog.warn(
+      return dialog.note(
         `Note: the context ${context.name} uses the API at ${server}, which is ${verdict}. To use ${cluster.self.name}, run: ${command}`,
       );
     } catch (error) {
@@ -80,7 +80,7 @@ export async function checkApiAddress(
     }
   }
   if (failure !== undefined && mayEdit)
-    dialog.warn(
+    dialog.note(
       `Note: cannot check whether the context ${context.name} still has a server's address: ${errorMessage(failure)}`,
     );
 }

@@ -38,7 +38,7 @@ export async function grantAccess(agent: AgentClient, contexts: LaptopContexts, 
   dialog.say(`The context ${context} in ${contexts.fileFor(context)} has the administrator ${user}.`);
   const problem = await tryApi(access);
   if (problem !== undefined)
-    dialog.warn(
+    dialog.note(
       `Warning: this computer cannot use the API at ${access.server}: ${problem}. If your provider has a firewall in front of the machine, open the TCP ports 80, 443 and ${new URL(access.server).port} there.`,
     );
 }

@@ -61,7 +61,7 @@ export class Installation {
         echo ${sha256} >${stagedFolder}/${digestFile}`;
       const interruption = `Interrupted while unpacking Nestor ${version} on ${machine.name}. It is not installed yet, and nothing was started or stopped there.\nTo continue, run the same command again.`;
       await explainInterruption(
-        () => machine.dialog.warn(interruption),
+        () => machine.dialog.note(interruption),
         () => machine.run(unpack),
       );
       await removeUpload(machine, archive);

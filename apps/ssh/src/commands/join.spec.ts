@@ -39,7 +39,7 @@ async function join(
   });
   const notes: string[] = [];
   const say = (text: string): void => void notes.push(text);
-  const dialog = { say, warn: say, confirm: async () => true };
+  const dialog = { say, note: say, confirm: async () => true };
   const connect = async (name: string) => ({
     name,
     dialog,

@@ -53,7 +53,7 @@ export async function joinOverSsh(
   const defaults: Flag[] = role === 'worker' ? [['--systemd']] : [];
   if (inviter === undefined) {
     await command.run(agent, { ...options, complete: (given) => withDefaults(given, defaults) });
-    if (role === 'worker') dialog.warn(adviseOnWorkerFirewall(machine.name));
+    if (role === 'worker') dialog.note(adviseOnWorkerFirewall(machine.name));
     return;
   }
 
@@ -74,7 +74,7 @@ export async function joinOverSsh(
   });
   await command.run(agent, { ...options, context, complete });
   if (role === 'worker' && inviter.cluster.hasFirewall)
-    dialog.warn(adviseOnWorkerFirewall(machine.name, inviter.agent.machine.name));
+    dialog.note(adviseOnWorkerFirewall(machine.name, inviter.agent.machine.name));
 
   const { machines: members, publicAddresses } = await inviter.agent.describeCluster();
   const { addresses: own } = await collectFacts(machine);
@@ -171,7 +171,7 @@ function checkVersion({ agent, cluster }: Inviter): void {
 /** Creates a short-lived token. @returns what the join command needs of the command that the server prints */
 async function invite({ agent }: Inviter, role: Role, flag: string): Promise<Pick<CommandLine, 'operands' | 'flags'>> {
   const command = role === 'server' ? ['server', 'token'] : ['token', 'create'];
-  const printed = await readFromCommand(agent, [...command, '--ttl=30m', flag], agent.machine.dialog.warn);
+  const printed = await readFromCommand(agent, [...command, '--ttl=30m', flag], agent.machine.dialog.note);
   const rest = printed.trim().replace(/^.*? join /, '');
   if (role === 'server') return { operands: [rest], flags: [] };
   // No value has a space.

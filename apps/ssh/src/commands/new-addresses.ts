@@ -45,7 +45,7 @@ export async function followServerAddress(
     const isGone = judgeApiHost(new URL(access.server).hostname, cluster) === 'gone';
     // A cluster that was restored from a backup has the CA of the original, which may still serve this context.
     if (isGone && (await tryApi(access)) === undefined)
-      return dialog.warn(
+      return dialog.note(
         `Note: the context ${context.name} is unchanged, because its API at ${access.server} still responds.`,
       );
     await contexts.addDestinations(context.name, { [cluster.self.name]: agent.machine.name });
@@ -89,7 +89,7 @@ export async function followVirtualAddress(
     const responds = async (): Promise<boolean> => (await tryApi({ ...access, server: apiUrl })) === undefined;
     if (await pollUntil(systemClock, VIRTUAL_ADDRESS_POLLING, responds))
       return moveContext(dialog, contexts, context, access.server, apiUrl);
-    dialog.warn(
+    dialog.note(
       `Note: this computer cannot use the API at ${apiUrl}, so the context ${context.name} keeps ${access.server}. To move it later, run: ${formatMove(context, apiUrl)}`,
     );
   });
@@ -101,6 +101,6 @@ async function warnOnFailure(dialog: Dialog, context: LaptopContext, update: () 
     await update();
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
-    dialog.warn(`Note: cannot update the addresses in the context ${context.name}: ${errorMessage(error)}`);
+    dialog.note(`Note: cannot update the addresses in the context ${context.name}: ${errorMessage(error)}`);
   }
 }

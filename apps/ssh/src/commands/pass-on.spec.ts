@@ -68,7 +68,7 @@ function run(destination: string, name: string, operands: string[], ...flags: Fl
   const machines = { connect: async () => ({ name: destination, run: async () => facts }) };
   const command = { line: { name, operands, flags: [['--ssh', destination], ...flags] }, run: async () => undefined };
   const say = (text: string): void => void output.push(text);
-  const dialog = { say, warn: say, confirm: async () => true };
+  const dialog = { say, note: say, confirm: async () => true };
   return passOn(dialog, machines as unknown as SshMachines, command as unknown as RemoteCommand);
 }
 

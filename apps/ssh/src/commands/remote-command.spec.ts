@@ -91,12 +91,12 @@ describe('the note on a command that a machine advises', () => {
       await write('stderr', Buffer.from(`${advice}\n`));
       return 0;
     };
-    const warn = jest.fn();
+    const noted = jest.fn();
     const command = await RemoteCommand.prepare(
-      { ...terminalDialog, warn },
+      { ...terminalDialog, note: noted },
       { name: 'status', operands: [], flags: [] },
     );
     await command.run({ machine: { name: 'root@a' }, runJob } as unknown as AgentClient);
-    expect(warn.mock.calls).toEqual([[expect.stringContaining(note)]]);
+    expect(noted.mock.calls).toEqual([[expect.stringContaining(note)]]);
   });
 });

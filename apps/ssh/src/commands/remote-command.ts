@@ -87,13 +87,13 @@ export class RemoteCommand {
       // The process handles errors of its output, such as a closed pipe.
       await new Promise((written) => process[stream].write(replacePaths(data, paths), written));
     });
-    if (advice.length > 0) this.dialog.warn(adviseOnCommands(advice, machine.name, destinations));
+    if (advice.length > 0) this.dialog.note(adviseOnCommands(advice, machine.name, destinations));
     if (code !== 0) throw new ChildExit(code);
     if (resultPath !== undefined) await saveResult(resultPath, result);
     // After a failure or a dry run, the next run needs the copy again.
     if (backup === undefined) return;
     if (!hasFlag(this.line, '--dry-run')) return removeUpload(machine, backup);
-    this.dialog.warn(`Note: ${machine.name} keeps its copy for the real run, in ${uploadPath(backup, backup.name)}.`);
+    this.dialog.note(`Note: ${machine.name} keeps its copy for the real run, in ${uploadPath(backup, backup.name)}.`);
   }
 
   /** Where the laptop saves the file that the command writes. */

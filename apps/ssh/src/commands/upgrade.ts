@@ -59,7 +59,7 @@ export async function upgradeOverSsh(dialog: Dialog, machines: SshMachines, comm
       !hasRestarted(before, await leader.agent.describeCluster())
     ) {
       for (const installation of activated) await installation.revert();
-      dialog.warn('No server has restarted, so the machines have their previous version installed again.');
+      dialog.note('No server has restarted, so the machines have their previous version installed again.');
     }
     throw error;
   }
@@ -104,7 +104,7 @@ async function reachOthers(
       if (!(error instanceof UserError)) throw error;
       const problem = `cannot install Nestor on ${member.name}: ${errorMessage(error)}\nIf ssh reaches it in another way, name it with a further --ssh`;
       if (member.isServer) throw new UserError(`${problem}. Nothing was changed`, { cause: error });
-      dialog.warn(`Note: ${problem}.`);
+      dialog.note(`Note: ${problem}.`);
     }
   }
   return others;

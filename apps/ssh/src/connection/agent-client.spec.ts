@@ -22,7 +22,7 @@ it.each([
   const warnings: string[] = [];
   const machine = {
     name: 'root@a',
-    dialog: { warn: (text: string) => warnings.push(text) },
+    dialog: { note: (text: string) => warnings.push(text) },
     expectBreak: () => undefined,
     withShell: (step: (...args: unknown[]) => Promise<void>) => step(shell, () => undefined),
   };

@@ -48,7 +48,7 @@ export class AgentClient {
     let send: ((message: FollowerMessage) => void) | undefined;
     // Ctrl-C also ends ssh, so the message usually leaves on the next connection. A second Ctrl-C ends this process.
     const interrupt = (): void => {
-      dialog.warn(`Interrupting the command on ${name}. Press Ctrl-C again to stop waiting for it.`);
+      dialog.note(`Interrupting the command on ${name}. Press Ctrl-C again to stop waiting for it.`);
       isInterrupted = true;
       this.machine.expectBreak();
       send?.({ type: 'interrupt' });
@@ -56,7 +56,7 @@ export class AgentClient {
     };
     const giveUp = (): void => {
       if (!isInterruptionSent)
-        dialog.warn(
+        dialog.note(
           `The interruption may not have reached ${name}, so the command may go on there. To follow it or to interrupt it, run it again.`,
         );
       process.kill(process.pid, 'SIGINT');
@@ -67,7 +67,7 @@ export class AgentClient {
       send = undefined;
       for await (const message of this.exchange(shell, { type: 'job', job, follower, position })) {
         if (message.type === 'accepted') {
-          if (position === undefined && message.earlier) dialog.warn(describeEarlierRun(name, message.earlier));
+          if (position === undefined && message.earlier) dialog.note(describeEarlierRun(name, message.earlier));
           position ??= 0;
           send = post;
           if (isInterrupted) post({ type: 'interrupt' });

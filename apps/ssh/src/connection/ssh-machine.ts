@@ -27,7 +27,7 @@ export class SshMachine {
   /** @throws UserError that says why the login has failed */
   static async connect(dialog: Dialog, text: string): Promise<SshMachine> {
     const machine = new SshMachine(dialog, await resolveDestination(text));
-    machine.shell = await machine.logIn(dialog.warn);
+    machine.shell = await machine.logIn(dialog.note);
     return machine;
   }
 
@@ -55,7 +55,7 @@ export class SshMachine {
         // After any error, the shell may be in the middle of a command.
         await this.close();
         if (!(error instanceof ConnectionError) || breaks >= MAX_BREAKS) throw error;
-        if (!this.isBreakExpected) this.dialog.warn(`Note: ${error.message}; connecting again.`);
+        if (!this.isBreakExpected) this.dialog.note(`Note: ${error.message}; connecting again.`);
         this.isBreakExpected = false;
       }
     }

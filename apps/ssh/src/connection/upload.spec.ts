@@ -7,11 +7,11 @@ afterEach(() => jest.restoreAllMocks());
 
 it('says how to continue after Ctrl-C, and lets the signal end the process', async () => {
   const kill = jest.spyOn(process, 'kill').mockReturnValue(true);
-  const warn = jest.fn();
+  const note = jest.fn();
   const withShell = async () => process.emit('SIGINT');
-  const machine = { name: 'root@a', dialog: { warn }, withShell, run: async () => file.sha256 };
+  const machine = { name: 'root@a', dialog: { note }, withShell, run: async () => file.sha256 };
   await uploadFile(machine as unknown as SshMachine, file, 'nestor.tar.gz', 'Nestor');
-  expect(warn.mock.calls).toEqual([[expect.stringMatching(/copying Nestor to root@a[^]*run the same command again/)]]);
+  expect(note.mock.calls).toEqual([[expect.stringMatching(/copying Nestor to root@a[^]*run the same command again/)]]);
   expect(kill.mock.calls).toEqual([[process.pid, 'SIGINT']]);
 });
 

@@ -30,7 +30,7 @@ export function uploadFile(machine: SshMachine, file: LocalFile, name: string, t
   const progress = new ProgressLine(systemClock, process.stderr);
   const explain = (): void => {
     progress.end();
-    machine.dialog.warn(
+    machine.dialog.note(
       `Interrupted while copying ${title} to ${machine.name}. Nothing was started or stopped there, and the copied part stays in ${uploadsRoot}.\nTo continue, run the same command again.`,
     );
   };
@@ -54,7 +54,7 @@ async function copyAndVerify(
       if (offset >= file.bytes) return;
       const size = formatBytes(file.bytes);
       const rest = offset === 0 ? size : `continuing at ${formatBytes(offset)} of ${size}`;
-      machine.dialog.warn(`Copying ${title} to ${machine.name} (${rest})`);
+      machine.dialog.note(`Copying ${title} to ${machine.name} (${rest})`);
       await sendRest(shell, file, path, offset, progress);
     });
     if ((await machine.run(`sha256sum ${path}`)).startsWith(file.sha256)) return path;

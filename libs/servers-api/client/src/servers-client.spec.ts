@@ -47,7 +47,7 @@ function respond(...responses: (readonly Progress[] | number)[]): void {
 
 function run(type: Action['type'], flags: PlanFlags, isInteractive: boolean): Promise<void> {
   const print = (text: string): number => output.push(text);
-  const dialog = { say: print, warn: print, confirm: async (question: string) => print(question) > 0, isInteractive };
+  const dialog = { say: print, note: print, confirm: async (question: string) => print(question) > 0, isInteractive };
   return client.run(dialog, { type, namespace: 'shop', name: 'db', options: { dryRun: false, ...flags } }, flags);
 }
 
@@ -96,16 +96,16 @@ it('offers the rest of a restore that is possible only in part', async () => {
 
 it('says that a list has only what the user may see', async () => {
   respond(403, [{}]);
-  const warn = jest.fn();
-  await client.list('volumes', undefined, warn);
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining('only the volumes of the namespace shop'));
+  const note = jest.fn();
+  await client.list('volumes', undefined, note);
+  expect(note).toHaveBeenCalledWith(expect.stringContaining('only the volumes of the namespace shop'));
 });
 
 it("adds the user's context to the advised commands that work from a laptop", async () => {
   const laptop = new ServersClient({ server: 'https://cluster.test' } as ClusterAccess, { context: 'my prod' });
   respond([{ text: 'Run nestor volume rollback shop/data s1, or on a server nestor volume adopt v.' }, ...done]);
   const say = (text: string): void => void output.push(text);
-  await laptop.act({ say, warn: say }, { type: 'volumes/snapshot', namespace: 'shop', name: 'data', options: {} });
+  await laptop.act({ say, note: say }, { type: 'volumes/snapshot', namespace: 'shop', name: 'data', options: {} });
   expect(output).toEqual([
     "Run nestor volume rollback --context 'my prod' shop/data s1, or on a server nestor volume adopt v.",
   ]);

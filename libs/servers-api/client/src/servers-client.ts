@@ -9,7 +9,7 @@ import { errorMessage, scaleTimeout, serviceUnavailable, terminalText, UserError
 import { type PlanDialog, type PlanFlags, runPlan, willAsk } from '#plans';
 import { type Action, actionOptions, type Progress, serversApi } from '#servers-api';
 
-type Output = Record<'say' | 'warn', (text: string) => void>;
+type Output = Record<'say' | 'note', (text: string) => void>;
 
 /** What a dry run has reported. */
 type Preview = Pick<Progress, 'planDigest' | 'question'> & { readonly lines: readonly string[] };
@@ -43,18 +43,18 @@ export class ServersClient {
 
   /**
    * A user who may not list the backups or volumes of the whole cluster gets those of `namespace`, by default the context's.
-   * @param warn is told of that limit, so that the user does not take an empty list for the whole truth
+   * @param note is told of that limit, so that the user does not take an empty list for the whole truth
    */
   async list<List>(
     resource: 'servers' | 'backups' | 'volumes',
     namespace = this.access.namespace ?? 'default',
-    warn?: (text: string) => void,
+    note?: (text: string) => void,
   ): Promise<List> {
     let response = await this.send('', [resource]);
     if (response.statusCode === 403 && resource !== 'servers') {
       response.resume();
       response = await this.unlessRefused(await this.send(namespace, [resource]));
-      warn?.(
+      note?.(
         `Note: you may see only the ${resource} of the namespace ${namespace} since it was created or restored. An administrator sees all.`,
       );
     }
@@ -84,25 +84,25 @@ export class ServersClient {
   }
 
   /** Prints the progress, and resolves with its last message. `options` may be all flags of a command: only the action's are sent. */
-  async act({ say, warn }: Output, action: Action): Promise<Progress> {
+  async act({ say, note }: Output, action: Action): Promise<Progress> {
     const last = await this.follow(action, await this.post(action), ({ text: line, warning }) => {
       if (line !== undefined) say(this.forReader(line));
-      if (warning !== undefined) warn(this.forReader(warning));
+      if (warning !== undefined) note(this.forReader(warning));
     });
     if (last.error !== undefined) throw new UserError(this.forReader(last.error));
     return last;
   }
 
-  private async preview({ warn }: Output, action: Action): Promise<Preview> {
+  private async preview({ note }: Output, action: Action): Promise<Preview> {
     const response = await this.post({ ...action, options: { ...action.options, dryRun: true } });
     if (response.statusCode === 400 && formerlyWithoutPlan.includes(action.type)) {
-      warn(`Note: the server cannot show a plan: ${this.forReader(messageOfResponse(await text(response)))}`);
+      note(`Note: the server cannot show a plan: ${this.forReader(messageOfResponse(await text(response)))}`);
       return { lines: [`This runs ${action.type} for ${action.namespace}/${action.name}.`] };
     }
     const lines: string[] = [];
     let offer: Progress = {};
     const last = await this.follow(action, response, (progress) => {
-      if (progress.warning !== undefined) warn(this.forReader(progress.warning));
+      if (progress.warning !== undefined) note(this.forReader(progress.warning));
       // Only the note that this was a dry run follows the digest.
       if (progress.text !== undefined && offer.planDigest === undefined) lines.push(this.forReader(progress.text));
       if (progress.planDigest !== undefined) offer = progress;

@@ -88,7 +88,7 @@ export class ClusterSettings {
       return { ...facts, retained: await asAdministrator({ dataDir: this.dataDir }, listRetainedVolumes) };
     } catch (error) {
       // An undo must work while the API is down.
-      this.dialog.warn(`Note: the plan cannot name the deleted claims: ${errorMessage(error)}`);
+      this.dialog.note(`Note: the plan cannot name the deleted claims: ${errorMessage(error)}`);
       return facts;
     }
   }

@@ -56,7 +56,7 @@ function upgradedCluster(
       const { problems, namespaceProblems = [] } = await new ClusterBackups(dialog, local.directory.root)
         .create()
         .catch(failed);
-      for (const problem of namespaceProblems) dialog.warn(`Note: ${problem}.`);
+      for (const problem of namespaceProblems) dialog.note(`Note: ${problem}.`);
       if (problems.length === 0) return;
       throw new UserError(
         `the backup failed, so no server was restarted:\n  ${problems.join('\n  ')}\nCorrect that, or upgrade with --no-backup.`,

@@ -17,5 +17,5 @@ export async function sendWorkerVolumes(dialog: Dialog, { dataDir }: { readonly 
     await source.copy(request, writeToParent, report, (copy) => copy());
     await writeAll(writeToParent, packFlaws(node.name, report.flaws));
   });
-  for (const note of report.notes) dialog.warn(`Note: ${note}.`);
+  for (const note of report.notes) dialog.note(`Note: ${note}.`);
 }

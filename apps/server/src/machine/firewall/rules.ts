@@ -26,9 +26,9 @@ export async function firewallRules(
   const local = await readLocalServer(dataDir);
   const options = await planFirewall(local, [...(await listMachines(dataDir)), ...trust], opened);
   if (findOverlayPort(local.config) !== wireGuard.port)
-    dialog.warn('Note: traffic of pods is not encrypted; nestor server config set overlay=wireguard changes that.');
+    dialog.note('Note: traffic of pods is not encrypted; nestor server config set overlay=wireguard changes that.');
   if (local.config.options.firewall)
-    dialog.warn('Note: these rules are for workers. Servers load their own, with trustedNetworks and firewallOpen.');
+    dialog.note('Note: these rules are for workers. Servers load their own, with trustedNetworks and firewallOpen.');
   return `# Load these rules on each server and worker with nft -f. Check the SSH ports first.
 # Before a machine joins, load the output of nestor server firewall --trust <its address> on all machines.
 ${renderFirewall(options)}`;

@@ -28,7 +28,7 @@ export async function runAction({ dataDir }: AdministratorOptions): Promise<void
   const send = (progress: Progress): void => void process.stdout.write(`${JSON.stringify(progress)}\n`);
   const dialog: Dialog = {
     say: (text) => send({ text }),
-    warn: (warning) => send({ warning }),
+    note: (warning) => send({ warning }),
     // Nobody can answer here. The caller asks after a dry run, and sends the digest of the plan that was confirmed.
     confirm: () => Promise.resolve(false),
     offer: (planDigest, question) => send({ planDigest, question }),
@@ -39,7 +39,7 @@ export async function runAction({ dataDir }: AdministratorOptions): Promise<void
   const result = await perform(dialog, cluster, request).catch(describeFailure);
   if (!request.options.dryRun)
     await asAdministrator({ dataDir }, (client) => recordResult(client, request, result)).catch((error: unknown) =>
-      dialog.warn(`Note: cannot record the result in an event: ${errorMessage(error)}.`),
+      dialog.note(`Note: cannot record the result in an event: ${errorMessage(error)}.`),
     );
   clearInterval(heartbeat);
   send(result);

@@ -45,7 +45,7 @@ function commands(meanwhile: () => unknown = () => undefined): VolumeCommands {
     return true;
   };
   return new VolumeCommands(
-    { say: jest.fn(), warn: jest.fn(), confirm, isInteractive: true },
+    { say: jest.fn(), note: jest.fn(), confirm, isInteractive: true },
     { dataDir: '', context: 'prod' },
   );
 }
@@ -185,10 +185,10 @@ describe('the list of volumes on a laptop', () => {
   it('warns if no server confirms that a volume is unavailable', async () => {
     editSpec({ primary: 'gone' });
     jest.spyOn(ServersClient.prototype, 'list').mockRejectedValue(new Error('timed out'));
-    const warn = jest.fn();
-    const { volumes } = await new VolumeCommands({ warn } as never, { dataDir: '', context: 'prod' }).list();
+    const note = jest.fn();
+    const { volumes } = await new VolumeCommands({ note } as never, { dataDir: '', context: 'prod' }).list();
     expect(volumes).toMatchObject([{ isPrimaryReady: false }]);
-    expect(warn.mock.calls).toEqual([[expect.stringMatching(/timed out.*Check nestor status/)]]);
+    expect(note.mock.calls).toEqual([[expect.stringMatching(/timed out.*Check nestor status/)]]);
   });
 });
 

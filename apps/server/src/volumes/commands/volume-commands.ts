@@ -65,7 +65,7 @@ export class VolumeCommands extends VolumeOperations {
   override list(): ReturnType<VolumeOperations['list']> {
     const direct = super.list().then(async (list) => ({ ...list, volumes: await this.confirmOutages(list.volumes) }));
     return this.orReadOnServer(direct, async (servers, namespace) => {
-      const { items, unclaimed } = await servers.list<VolumeList>('volumes', namespace, this.dialog.warn);
+      const { items, unclaimed } = await servers.list<VolumeList>('volumes', namespace, this.dialog.note);
       const volumes = items
         .filter(({ kind }) => kind === 'replicated')
         .map((volume) => ({ ...volume, kept: volume.snapshots.filter(({ kind }) => kind === 'kept').length }));
@@ -98,7 +98,7 @@ export class VolumeCommands extends VolumeOperations {
         return summary.isPrimaryReady ? summary : { ...summary, cause, problem };
       });
     } catch (error) {
-      this.dialog.warn(
+      this.dialog.note(
         `Warning: no server has confirmed these problems (${errorMessage(error)}). Check nestor status before you act on them.`,
       );
       return volumes;

@@ -75,7 +75,7 @@ async function leave(
       }
     } catch (error) {
       if (!options.force) throw error;
-      dialog.warn(`nestor: ${errorMessage(error)}`);
+      dialog.note(`nestor: ${errorMessage(error)}`);
       return undefined;
     }
     if (!options.force && plan.continued.length > 0) {

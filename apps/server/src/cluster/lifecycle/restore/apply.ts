@@ -82,15 +82,15 @@ async function prepareRestore(
   signal: AbortSignal,
 ): Promise<Setup | undefined> {
   const { dryRun, skipUnreadable = false } = options;
-  const warn = (note: string): void => dialog.warn(`Note: ${note}.`);
+  const note = (text: string): void => dialog.note(`Note: ${text}.`);
   if (skipUnreadable && !isResticLocation(backup))
     throw new UserError('--skip-unreadable is for a restic repository; a damaged archive cannot be restored in part');
-  if (skipUnreadable && dryRun) warn('a dry run reads no volumes, so its plan does not show which are damaged');
+  if (skipUnreadable && dryRun) note('a dry run reads no volumes, so its plan does not show which are damaged');
   const target = await collectTarget(directory, options);
   const refusal = checkTarget(target);
   if (refusal !== undefined) throw new UserError(refusal.message);
   const address = checkedAddress(options.address);
-  const url = await findBackup(backup, { ...options, signal }, warn);
+  const url = await findBackup(backup, { ...options, signal }, note);
   const isNew = !existsSync(directory.root);
   try {
     if (!dryRun) await createDataDirectory(directory).then(() => removeDirectory(directory.restore));
@@ -106,7 +106,7 @@ async function prepareRestore(
         });
         unlessRefused(planRestore(early));
       }
-      return stageWithStore(directory, saved, warn, skipUnreadable);
+      return stageWithStore(directory, saved, note, skipUnreadable);
     });
     const facts = await collectRestore(directory, { ...target, address, url }, staged, store, options);
     const { name, settings } = unlessRefused(planRestore(facts));

@@ -48,7 +48,7 @@ export async function finishRestore(dialog: Dialog, directory: ServerDirectory, 
     if (facts.lost.length > 0) await applyTakeOver(dialog, directory, client, describeTakeOver(facts), facts);
     return [];
   }).catch(adviseOnWebhooks);
-  for (const gap of record.gaps) dialog.warn(`Note: the backup ${gap}.`);
+  for (const gap of record.gaps) dialog.note(`Note: the backup ${gap}.`);
   // The laptop moves its own context.
   const kubeconfigs = dialog.ssh === undefined ? 'kubeconfigs' : "other users' kubeconfigs";
   const lastSteps = `\nPoint your DNS names and ${kubeconfigs} at ${server.self.address}, run nestor status, and take a new backup.\n`;

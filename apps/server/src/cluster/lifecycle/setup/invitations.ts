@@ -25,7 +25,7 @@ export class Invitations {
     const requests = readKnownServers(directory, self).map((server) =>
       askServer(directory, server.address, operations.firewall.expect, { address }).catch((error: unknown) => {
         if (server.address === self.address) throw error;
-        this.dialog.warn(`Note: the firewall of ${server.name} does not admit ${address}: ${errorMessage(error)}`);
+        this.dialog.note(`Note: the firewall of ${server.name} does not admit ${address}: ${errorMessage(error)}`);
       }),
     );
     await Promise.all(requests);

@@ -129,7 +129,7 @@ async function planServer(
       );
     }
     await client.withdraw(self).catch((error: unknown) => {
-      dialog.warn(`nestor: the cluster will forget this machine in a minute: ${errorMessage(error)}`);
+      dialog.note(`nestor: the cluster will forget this machine in a minute: ${errorMessage(error)}`);
     });
   };
   const finish = (): Promise<void> => {

@@ -5,7 +5,7 @@ import { serverDirectory } from '#cluster';
 import { resumeServer } from './launch';
 
 const directory = serverDirectory(mkdtempSync(join(tmpdir(), 'nestor-server-')));
-const dialog = { say: jest.fn(), warn: jest.fn(), confirm: jest.fn() };
+const dialog = { say: jest.fn(), note: jest.fn(), confirm: jest.fn() };
 afterAll(() => rmSync(directory.root, { recursive: true }));
 
 it.each([

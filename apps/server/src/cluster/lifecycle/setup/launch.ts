@@ -155,7 +155,7 @@ export async function serveInForeground(
 }
 
 function printError(dialog: Dialog, error: unknown): void {
-  dialog.warn(`nestor: ${errorMessage(error)}`);
+  dialog.note(`nestor: ${errorMessage(error)}`);
 }
 
 /** @throws UserError with the end of the log of the process that does not get ready */
@@ -187,7 +187,7 @@ export async function waitUntilReady(
         ? 'it does not respond'
         : (waiting?.problem ?? membershipProblem ?? (await nodeProblem(directory, name)));
     if (problem === undefined) {
-      for (const text of status?.sections['firewall']?.problems ?? []) dialog.warn(`Warning: ${text}`);
+      for (const text of status?.sections['firewall']?.problems ?? []) dialog.note(`Warning: ${text}`);
       return waitForOwnApis(directory, signal);
     }
     if (!reported.has(subject)) {

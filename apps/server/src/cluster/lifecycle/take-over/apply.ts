@@ -75,10 +75,10 @@ export async function applyTakeOver(
   dialog.say(`${self} has taken over from ${lost.join(', ')}.`);
 }
 
-async function createPod({ warn }: Dialog, client: ObjectClient, pod: TakeOverJournal['pods'][number]): Promise<void> {
+async function createPod({ note }: Dialog, client: ObjectClient, pod: TakeOverJournal['pods'][number]): Promise<void> {
   await ignoring(client.create(resources.pods, pod), 'AlreadyExists').catch((error: unknown) => {
     if (!(error instanceof ApiError) || error.code >= 500) throw error;
-    warn(`Warning: the pod ${keyOf(pod)} cannot be created again: ${error.message}`);
+    note(`Warning: the pod ${keyOf(pod)} cannot be created again: ${error.message}`);
   });
 }
 
@@ -180,7 +180,7 @@ async function deleteMachine(client: ObjectClient, name: string, restoredAt: num
 }
 
 async function waitForPool(
-  { say, warn }: Dialog,
+  { say, note }: Dialog,
   client: ObjectClient,
   { replicated }: TakeOverPlan,
   { self, sizes }: TakeOverFacts,
@@ -195,6 +195,6 @@ async function waitForPool(
   await pollUntil(systemClock, pollingForPool(bytes), async () => (await listWaiting()).length === 0);
   for (const { spec, status } of await listWaiting()) {
     const reason = status.copies[self]?.error ?? 'its files are still being copied';
-    warn(`Warning: the volume of ${spec.claim} is not in the pool: ${reason}; see nestor status.`);
+    note(`Warning: the volume of ${spec.claim} is not in the pool: ${reason}; see nestor status.`);
   }
 }

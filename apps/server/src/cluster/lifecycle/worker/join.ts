@@ -78,7 +78,7 @@ export async function joinWorker(dialog: Dialog, options: WorkerOptions): Promis
     await runWorker(dialog, options, AbortSignal.any([signal, restarting.signal]), () => restarting.abort()).catch(
       (error: unknown) => {
         if (!restarting.signal.aborted) throw error;
-        dialog.warn(`nestor: ${errorMessage(error)}`);
+        dialog.note(`nestor: ${errorMessage(error)}`);
       },
     );
     if (restarting.signal.aborted && !signal.aborted) await restartInstalled(process.argv.slice(2), signal);
@@ -93,7 +93,7 @@ export async function joinWorker(dialog: Dialog, options: WorkerOptions): Promis
 export async function runSavedWorker(dialog: Dialog, { dataDir }: { readonly dataDir: string }): Promise<void> {
   const text = await readPrivateFile(optionsFile(dataDir));
   if (text === undefined) throw new UserError(`${optionsFile(dataDir)} is missing; run nestor node join --systemd`);
-  await addUnitExemptions(dialog.warn);
+  await addUnitExemptions(dialog.note);
   await joinWorker(dialog, { ...(JSON.parse(text) as WorkerOptions), dataDir });
 }
 
@@ -102,7 +102,7 @@ async function warnOfFirewall(dialog: Dialog, servers: readonly string[]): Promi
   const hosts = servers.map((url) => new URL(url).hostname.replace(/^\[|]$/g, ''));
   const results = await Promise.all(hosts.map((host) => tryConnect(host, serverPorts.nats, 2_000)));
   if (results.some((result) => result !== 'silent')) return;
-  dialog.warn(
+  dialog.note(
     `Note: port ${serverPorts.nats}/tcp of ${hosts.join(', ')} does not respond, and the node needs it. ` +
       "Nestor's firewall admits this machine after nestor token create --for <its address>, or with --trust if you load its rules by hand. A machine behind NAT needs the command of nestor token create --behind-nat.",
   );
@@ -246,7 +246,7 @@ function isNameTaken(dialog: Dialog, dataDir: string, name: string): Promise<boo
   const limit = AbortSignal.timeout(REGISTER_MS);
   return asNode(dataDir, (client) => unlessAborted(limit, () => hasRunningAgent(client, name, limit))).catch(
     (error: unknown) => {
-      dialog.warn(`Note: cannot check whether another machine has the name ${name}: ${errorMessage(error)}`);
+      dialog.note(`Note: cannot check whether another machine has the name ${name}: ${errorMessage(error)}`);
       return false;
     },
   );
@@ -257,13 +257,13 @@ async function register(dialog: Dialog, dataDir: string, name: string, registrat
     const commands = await asNode(dataDir, (client) =>
       unlessAborted(AbortSignal.timeout(REGISTER_MS), () => registerNode(client, name, registration)),
     );
-    for (const command of commands) dialog.warn(`Note: labels and taints apply only to a new node; run ${command}`);
+    for (const command of commands) dialog.note(`Note: labels and taints apply only to a new node; run ${command}`);
   } catch (error) {
     const problem = `cannot register the node with its labels and taints: ${errorMessage(error)}`;
     // A worker that has run before must also start while that server is down.
     if (hasReason(error, 'Forbidden', 'Invalid') || (await readWorkerNetwork(dataDir)) === undefined)
       throw new UserError(problem, { cause: error });
-    dialog.warn(`Note: ${problem}`);
+    dialog.note(`Note: ${problem}`);
   }
 }
 

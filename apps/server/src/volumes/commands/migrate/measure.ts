@@ -36,7 +36,7 @@ export async function measureSource(
   try {
     // Measuring changes nothing. `dryRun` keeps the server from recording the request in the change history and as an Event.
     const action = { type: 'volumes/measure', ...claim, options: { dryRun: true } } as const;
-    const { neededBytes } = await servers.act({ say: ignore, warn: ignore }, action);
+    const { neededBytes } = await servers.act({ say: ignore, note: ignore }, action);
     return { neededBytes };
   } catch (error) {
     const code = error instanceof ServersRefusalError ? error.code : undefined;
