@@ -6,6 +6,18 @@ const introduction = `# Command line
 \`nestor COMMAND --help\` prints the same. [Choosing a cluster](choosing-a-cluster.md) explains \`--name\` and \`--context\`, and
 [Configuration](configuration.md) the settings.
 
+## Risks
+
+A command that would do a harm which you have not asked for lists it as a risk in its plan. On a terminal, it asks. Otherwise it changes nothing, exits
+with 1, and prints the flag that accepts the risk, such as \`--accept remove-service:worker\`.
+
+- \`--accept NAME\` accepts one risk, and may be repeated. A name that the plan does not have has no effect.
+- \`--yes\` accepts no risk, and neither does an answer in a pipe.
+- \`--dry-run\` shows the risks with their names.
+- The flags work in the same way with \`--context\` and \`--ssh\`. In the dashboard, you accept the risks of a plan by confirming it.
+
+## Commands
+
 <!-- Generated from apps/nestor/src/cli by: UPDATE_DOCS=true npx jest tools/configuration --selectProjects unit -->
 `;
 

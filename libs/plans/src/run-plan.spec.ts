@@ -55,7 +55,7 @@ it('prints each way back in a dry run, offers the digest, and applies nothing ev
     '  - its snapshots. It cannot be brought back',
     'This was a dry run. Nothing was changed.',
   ]);
-  expect(offer).toHaveBeenCalledWith(digestPlan(plan), 'Delete?');
+  expect(offer).toHaveBeenCalledWith(digestPlan(plan), 'Delete?', []);
   expect([...asked, ...applied]).toEqual([]);
 });
 

@@ -2,15 +2,18 @@ import { UserError } from '#machinery';
 import { digestPlan } from './digest';
 import { formatPlan } from './format-plan';
 import { type Plan, type Refusal, unlessRefused } from './plan';
-import { RisksNotAcceptedError, selectUnaccepted } from './risk';
+import { type Risk, RisksNotAcceptedError, selectUnaccepted } from './risk';
 
 export interface PlanDialog {
   readonly say: (text: string) => void;
   readonly confirm: (question: string) => Promise<boolean>;
   /** True if a person sees the output and can answer. */
   readonly isInteractive?: boolean;
-  /** Gets the plan of a dry run, for a client that confirms it in a later request. */
-  readonly offer?: (digest: string, question: string | undefined) => void;
+  /**
+   * Gets the plan of a dry run, for a client that confirms it in a later request.
+   * @param risks those that `accept` does not name. The digest accepts them, so the client may send it only if a person has seen them
+   */
+  readonly offer?: (digest: string, question: string | undefined, risks: readonly Risk[]) => void;
 }
 
 export interface PlanFlags {
@@ -68,7 +71,7 @@ export async function runPlan<Facts, Outcome extends Plan | Refusal, Result>(
   const plan = unlessRefused(command.plan(facts));
   const shown: Plan = plan;
   if (flags.dryRun) {
-    printDryRun(dialog, shown);
+    printDryRun(dialog, shown, flags.accept);
     return undefined;
   }
   if (flags.planDigest !== undefined) {
@@ -103,9 +106,10 @@ export function willAsk(dialog: PlanDialog, flags: PlanFlags, { asksScripts }: P
 }
 
 /** Call it directly only for a dry run that cannot plan further, because the real run would first finish an interrupted command. */
-export function printDryRun(dialog: PlanDialog, plan: Plan): void {
+export function printDryRun(dialog: PlanDialog, plan: Plan, accepted?: readonly string[]): void {
+  const risks = selectUnaccepted(plan.risks ?? [], accepted);
   dialog.say(formatPlan(plan));
-  dialog.offer?.(digestPlan(plan), chooseQuestion(plan));
+  dialog.offer?.(digestPlan(plan), chooseQuestion({ ...plan, risks }), risks);
   dialog.say('This was a dry run. Nothing was changed.');
 }
 

@@ -2,7 +2,7 @@ import { parseAction } from './actions';
 
 describe('parseAction', () => {
   it('accepts the options of the command', () => {
-    const options = { snapshot: '1h', dryRun: true };
+    const options = { snapshot: '1h', dryRun: true, accept: ['running-release:shop'] };
     expect(parseAction('volumes/rollback', 'shop', 'db', options)).toMatchObject({ name: 'db', options });
   });
 
@@ -18,6 +18,8 @@ describe('parseAction', () => {
     ['backups/restore', '', 'b', { stopped: 'false' }, 'true or false'],
     ['volumes/promote', 'shop', 'db', { dryRun: 'false' }, 'true or false'],
     ['volumes/promote', 'shop', 'db', { to: '' }, 'must be a string'],
+    ['volumes/promote', 'shop', 'db', { accept: 'all' }, 'must be a list'],
+    ['volumes/promote', 'shop', 'db', { accept: [1] }, 'must be a list'],
     ['volumes/rollback', 'shop', 'db', {}, 'needs the option snapshot'],
     ['volumes/restore', 'shop', 'db', { snapshot: 's' }, 'needs the option as'],
     ['volumes/undelete', 'shop', 'db', { as: 'other/db' }, 'without a namespace'],

@@ -7,6 +7,8 @@ export interface ActionOptions {
   readonly dryRun?: boolean;
   /** From the progress of a dry run. The server applies no other plan. */
   readonly planDigest?: string;
+  /** The names of the risks that the user accepts. Clients leave it out unless it has one, because older servers refuse the option. */
+  readonly accept?: readonly string[];
   readonly overwrite?: boolean;
   /** Clients leave it out unless it is true, because older servers refuse the option. */
   readonly stopped?: boolean;
@@ -20,7 +22,7 @@ export interface ActionOptions {
   readonly node?: string;
 }
 
-const planOptions = ['dryRun', 'planDigest'] as const;
+const planOptions = ['dryRun', 'planDigest', 'accept'] as const;
 
 /** The options that each action takes. Its name is the resource that RBAC must allow the user to create. */
 export const actionOptions = {
@@ -57,6 +59,7 @@ export interface Caller {
 }
 
 const MAX_TEXT = 400;
+const MAX_ACCEPTED_RISKS = 100;
 
 /** @throws NotFound for an unknown action, BadRequest for an invalid name or option */
 export function parseAction(type: string, namespace: string, name: string, options: unknown): Action {
@@ -72,14 +75,20 @@ export function parseAction(type: string, namespace: string, name: string, optio
     if (!known.includes(key)) throw badRequest(`${type} has no option ${JSON.stringify(key)}`);
     if (key === 'dryRun' || key === 'overwrite' || key === 'stopped') {
       if (typeof value !== 'boolean') throw badRequest(`${key} must be true or false`);
-    } else if (typeof value !== 'string' || value === '' || value.length > MAX_TEXT)
-      throw badRequest(`${key} must be a string of 1 to ${MAX_TEXT} characters`);
+    } else if (key === 'accept') {
+      if (!Array.isArray(value) || value.length > MAX_ACCEPTED_RISKS || !value.every(isOptionText))
+        throw badRequest(`accept must be a list of at most ${MAX_ACCEPTED_RISKS} names of risks`);
+    } else if (!isOptionText(value)) throw badRequest(`${key} must be a string of 1 to ${MAX_TEXT} characters`);
   }
   const missing = known.find((key) => !(key in options) && (key === 'snapshot' || type === 'volumes/restore'));
   if (missing !== undefined) throw badRequest(`${type} needs the option ${missing}`);
   const { as = '' }: ActionOptions = options;
   if (isForVolume && as.includes('/')) throw badRequest('as must be a name without a namespace');
   return { type, namespace, name, options };
+}
+
+function isOptionText(value: unknown): boolean {
+  return typeof value === 'string' && value !== '' && value.length <= MAX_TEXT;
 }
 
 function isActionType(text: string): text is Action['type'] {

@@ -1,4 +1,5 @@
 import { type Problem } from '#diagnosis';
+import { type Risk } from '#plans';
 
 // Times are in RFC 3339. Servers, dashboards and commands of different versions exchange these messages, so fields may only be added.
 
@@ -183,6 +184,8 @@ export interface Progress {
   readonly planDigest?: string;
   /** With `planDigest`, if the plan deletes or replaces data: what to ask the user. */
   readonly question?: string;
+  /** With `planDigest`: the plan's risks that the option `accept` does not name. The plan's text has them too. Sending the digest accepts them. */
+  readonly risks?: readonly Risk[];
   /** With `error`: nothing was changed, because the plan is no longer the one of the option `planDigest`. This is the new one. */
   readonly changedPlan?: { readonly text: string; readonly digest: string };
   readonly done?: true;

@@ -3,7 +3,7 @@ import { type AdministratorOptions } from '#cluster';
 import { errorMessage, hasReason, UserError } from '#machinery';
 import { type VolumeAction } from '#servers-api';
 import { terminalDialog } from '#terminal';
-import { dataDir, kubeconfigHelp, outputOption, withPlanOptions } from '../options/common-options';
+import { acceptOption, dataDir, kubeconfigHelp, outputOption, withPlanOptions } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 
 type Flags = AdministratorOptions & { readonly dryRun: boolean; readonly yes: boolean };
@@ -34,6 +34,7 @@ export function addVolumeCommands(volume: Command): void {
     .action(lazyCommand(async () => (await import('./list.js')).printVolumes));
   withPlanOptions(forClaim('promote', 'continue from a standby, without the last writes of a lost machine'))
     .option('--to <server>', 'default: the server with the youngest copy')
+    .addOption(acceptOption())
     .action(act('volumes/promote'));
   withPlanOptions(
     forClaim('accept-loss', 'confirm that the writes which a failover has left behind are not needed'),
@@ -43,6 +44,7 @@ export function addVolumeCommands(volume: Command): void {
     .action(act('volumes/snapshot'));
   withPlanOptions(forClaim('rollback', 'return a claim to a snapshot, and keep its present state as another'))
     .argument('<snapshot>', snapshotHelp)
+    .addOption(acceptOption())
     .action(act('volumes/rollback'));
   forClaim('snapshots', 'print the hourly, daily and named snapshots, and those that were kept aside')
     .addOption(outputOption())
@@ -63,11 +65,13 @@ export function addVolumeCommands(volume: Command): void {
   withPlanOptions(forClaim('undelete', 'bring back a deleted claim, with its data'))
     .option('--volume <name>', 'which one, if several deleted claims had this name')
     .option('--as <claim>', 'another name for the claim; without a namespace, in the same one')
+    .addOption(acceptOption())
     .action(act('volumes/undelete'));
   withPlanOptions(command('adopt', 'give data on a disk its claim back, and keep the volume that this claim has now'))
     .argument('<volume>', 'as nestor status or nestor volume list prints it')
     .option('--as <claim>', 'another claim, as namespace/name')
     .option('--size <quantity>', 'the size of the claim (default: the size that it had)')
+    .addOption(acceptOption())
     .action(async (name: string, flags: Flags) => (await volumes(flags)).adopt(name, flags).catch(explainRefusal));
   withPlanOptions(command('discard', 'delete data that has no claim, for good'))
     .argument('<volume>', 'as nestor volume list prints it')

@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events';
 import { request } from 'node:https';
 import { Readable } from 'node:stream';
 import { type ClusterAccess } from '#client';
-import { type PlanFlags } from '#plans';
+import { type PlanFlags, RisksNotAcceptedError } from '#plans';
 import { type Action, type Progress } from '#servers-api';
 import { ServersClient } from './servers-client';
 
@@ -56,6 +56,30 @@ it('sends the digest of the plan that was confirmed', async () => {
   await run('volumes/undelete', {}, false);
   expect(output).toEqual(['Replaces the claim.', 'Replace?']);
   expect(bodies).toEqual([{ dryRun: true }, { planDigest: 'abc' }]);
+});
+
+describe('a plan with a risk', () => {
+  const risks = [{ name: 'damaged-copy:shop/db', harm: 'The copy is damaged' }];
+  const offer: Progress[] = [{ text: 'The copy is damaged.' }, { planDigest: 'abc', question: 'Go?', risks }, ...done];
+
+  it('is not confirmed by an answer in a pipe', async () => {
+    respond(offer, done);
+    await expect(run('volumes/promote', {}, false)).rejects.toThrow(RisksNotAcceptedError);
+    expect(bodies).toEqual([{ dryRun: true }]);
+  });
+
+  it('is confirmed by a person, who sees the risk once', async () => {
+    respond(offer, done);
+    await run('volumes/promote', {}, true);
+    expect(output).toEqual(['The copy is damaged.', 'Go?']);
+    expect(bodies.at(-1)).toEqual({ planDigest: 'abc' });
+  });
+
+  it('gets the names of --accept with --yes, and no digest', async () => {
+    respond(done);
+    await run('volumes/promote', { yes: true, accept: ['damaged-copy:shop/db'] }, true);
+    expect(bodies).toEqual([{ accept: ['damaged-copy:shop/db'] }]);
+  });
 });
 
 it('shows the new plan, and fails, if the server refuses the digest', async () => {

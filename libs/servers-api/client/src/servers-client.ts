@@ -12,7 +12,7 @@ import { type Action, actionOptions, type Progress, serversApi } from '#servers-
 type Output = Record<'say' | 'note', (text: string) => void>;
 
 /** What a dry run has reported. */
-type Preview = Pick<Progress, 'planDigest' | 'question'> & { readonly lines: readonly string[] };
+type Preview = Pick<Progress, 'planDigest' | 'question' | 'risks'> & { readonly lines: readonly string[] };
 
 /** The beginnings of the commands that work through this API. */
 const remoteCommand =
@@ -71,9 +71,11 @@ export class ServersClient {
     }
     await runPlan(dialog, flags, {
       collect: () => this.preview(dialog, action),
-      plan: ({ lines, planDigest, question }) => ({
+      plan: ({ lines, planDigest, question, risks }) => ({
         kind: action.type,
         lines,
+        // A person reads the risks in `lines`, and the question covers them. An answer in a pipe must not get as far as the digest.
+        risks: dialog.isInteractive ? undefined : risks,
         // A server of version 0.3.0 sends no digest, and does not tell whether its plan needs a question.
         question: planDigest === undefined ? 'Apply this plan?' : question,
         asksScripts,
@@ -109,7 +111,8 @@ export class ServersClient {
     });
     if (last.error !== undefined && !last.isPartial) throw new UserError(this.forReader(last.error));
     if (last.error !== undefined) lines.push(this.forReader(last.error));
-    return { lines, planDigest: offer.planDigest, question: offer.question && terminalText(offer.question) };
+    const risks = offer.risks?.map((risk) => ({ ...risk, safeWay: risk.safeWay && this.forReader(risk.safeWay) }));
+    return { lines, risks, planDigest: offer.planDigest, question: offer.question && terminalText(offer.question) };
   }
 
   private post({ type, namespace, name, options }: Action): Promise<IncomingMessage> {

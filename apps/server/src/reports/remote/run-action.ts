@@ -31,7 +31,7 @@ export async function runAction({ dataDir }: AdministratorOptions): Promise<void
     note: (warning) => send({ warning }),
     // Nobody can answer here. The caller asks after a dry run, and sends the digest of the plan that was confirmed.
     confirm: () => Promise.resolve(false),
-    offer: (planDigest, question) => send({ planDigest, question }),
+    offer: (planDigest, question, risks) => send({ planDigest, question, risks }),
   };
   send({});
   const heartbeat = setInterval(send, HEARTBEAT_MS, {});
