@@ -1,6 +1,7 @@
 // A database may convert its files when a new version starts, and its earlier version then refuses or damages them.
 import { type Manifest, objectId } from '#compose';
 import { readPins, taggedName } from '#images/pins';
+import { nameRisk } from '#plans';
 import { listStorage } from '../control/handover';
 import { servicesIn } from '../control/removal';
 import { containersOf, splitDigest, withRunningDigests } from '../state/image-facts';
@@ -13,6 +14,11 @@ interface Image {
   readonly name: string;
   /** The digest from a registry, or the ID of an upload. The records of version 0.3.0 have no digests. */
   readonly version: string | undefined;
+}
+
+/** The risk of a command that takes a service back to an earlier image. */
+export function nameDowngradeRisk(service: string): string {
+  return nameRisk('downgrade', service);
 }
 
 /**

@@ -3,6 +3,7 @@ import { type Deployment, type Job } from '#api';
 import { type Manifest, objectId } from '#compose';
 import { objectNameOf, pinAnnotation, readPins, shortId, uploadedImages } from '#images/pins';
 import { ignoring, isConditionTrue, jsonEquals, UserError } from '#machinery';
+import { nameRisk, type Risk } from '#plans';
 import { isTeamPolicy, teamNames } from '#teams';
 import { findPortChanges, listStorage, nameDomainPort, selectBlocking } from '../control/handover';
 import { recordedDependencies } from '../control/lifecycle';
@@ -54,6 +55,7 @@ export class RestoreRollout implements Rollout {
   readonly removeLast: readonly LiveObject[];
   readonly objects: readonly Manifest[];
   readonly services: readonly Startable[];
+  readonly planned: readonly Manifest[];
   private readonly manifests: readonly Manifest[];
   /** The project's live objects without status and server-set fields, so that they can be compared with `manifests`. */
   private readonly present: readonly Manifest[];
@@ -110,14 +112,13 @@ export class RestoreRollout implements Rollout {
     this.objects = this.manifests.filter((one) =>
       isWorkload(one) ? !this.workloads.includes(one) && !this.isLeftAlone(one) : this.changed.includes(one),
     );
-    this.services = this.workloads
-      .filter((one) => !this.isLeftAlone(one))
-      .map((workload) => ({
-        name: serviceOf(workload) ?? '',
-        workload,
-        dependencies: this.dependenciesOf(workload),
-        start: () => this.start(workload),
-      }));
+    this.planned = this.workloads.filter((one) => !this.isLeftAlone(one));
+    this.services = this.planned.map((workload) => ({
+      name: serviceOf(workload) ?? '',
+      workload,
+      dependencies: this.dependenciesOf(workload),
+      start: () => this.start(workload),
+    }));
   }
 
   /**
@@ -144,16 +145,21 @@ export class RestoreRollout implements Rollout {
       ).flat(),
     );
     if (missing.size > 0) throw refuse(`needs what has been deleted: ${[...missing].join(', ')}`);
-    for (const workload of this.renewed) {
-      const left = listStorage(findSame(this.present, workload) ?? workload).filter(
-        (one) => !listStorage(workload).includes(one),
-      );
-      if (left.length > 0)
-        reporter.note(
-          undefined,
-          `in ${source}, ${serviceOf(workload)} does not mount ${left.join(', ')}; that data stays, out of its reach`,
-        );
-    }
+  }
+
+  /** @param source names the content, such as `release 3` */
+  listRisks(source: string): Risk[] {
+    return this.renewed.flatMap((workload) => {
+      const service = serviceOf(workload) ?? '';
+      const mounted = listStorage(findSame(this.present, workload) ?? workload);
+      const left = mounted.filter((one) => !listStorage(workload).includes(one));
+      if (left.length === 0) return [];
+      return {
+        name: nameRisk('unmount', service),
+        harm: `In ${source}, ${service} does not mount ${left.join(', ')}, so it runs without the data that it has now`,
+        safeWay: 'To keep the mount, undo the other changes in the files, and run nestor compose up',
+      };
+    });
   }
 
   /** Rejects with what the cluster would refuse halfway, and changes nothing. */

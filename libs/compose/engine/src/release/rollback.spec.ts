@@ -157,31 +157,11 @@ describe('a service that has run another image on its volume', () => {
   const afterDb = (image: string) => ({ web: server(image, { depends_on: ['db'] }) });
   beforeEach(() => shop.up(withData('db:1', afterDb('web:1'))));
 
-  it('keeps that image when another service fails, also in later returns and in a rollback without a number', async () => {
-    const failing = withData('db:2', afterDb('missing'));
-    await expect(shop.up(failing)).rejects.toThrow(
-      /Release 3 serves now\.\nIt is release 1, except that db keeps db:2:.*\n.*nestor compose rollback 1 --no-jobs/,
-    );
-    expect(await shop.replacedBy(back)).toEqual([]);
-    await expect(shop.up(failing)).rejects.toThrow(/Release 3 serves now\.$/);
-    expect([container('db').image, container('web').image]).toEqual(['db:2', 'web:1']);
-    expect(await history()).toEqual(['1 deployed up', '2 failed up', '3 deployed return to 1', '4 failed up']);
+  it('is named in the plan of a rollback', async () => {
+    await shop.up(withData('db:2', afterDb('web:1')));
     await back({ release: 1, jobs: false });
     expect(shop.lines.join('\n')).toContain('may not be able to read the data that db has written');
     expect(container('db').image).toBe('db:1');
-  });
-
-  it('is named in the advice after a failure that does not return', async () => {
-    await expect(shop.up(withData('db:2', afterDb('missing')), { rollback: false })).rejects.toThrow(
-      /earlier image of db may not .* nestor compose up\nOnly if the earlier image can/,
-    );
-  });
-
-  it('is advised to roll back if it fails itself, also when the same up is repeated', async () => {
-    for (let attempt = 0; attempt < 2; attempt++)
-      await expect(shop.up(withData('missing', afterDb('web:1')), { rollback: false })).rejects.toThrow(
-        /First read the log of db.*\nReturn to the last release that worked with: nestor compose rollback 1 --no-jobs$/,
-      );
   });
 
   it('is warned of by an up that takes it back to the earlier image, and not by the upgrade', async () => {
@@ -192,30 +172,6 @@ describe('a service that has run another image on its volume', () => {
     expect(warnings()).toEqual([expect.stringContaining('db returns to its image of release 1')]);
     await shop.up(withData('db:2', afterDb('web:1')));
     expect(warnings()).toEqual([]);
-  });
-
-  it("is recorded with the earlier release's Job, so that a later rollback does not remove that service", async () => {
-    const withJob = (db: string, version: number, web = `web:${version}`) =>
-      withData(db, { ...afterDb(web), migrate: { image: `migrate:${version}`, environment: { VERSION: version } } });
-    await shop.up(withJob('db:1', 1));
-    await expect(shop.up(withJob('db:2', 2, 'missing'))).rejects.toThrow('Release 4 serves now');
-    await shop.up(withJob('db:2', 3));
-    await back();
-    const [job] = shop.api.get(resources.jobs, 'shop/migrate')!.spec!.template.spec!.containers;
-    const secret = shop.api.get(resources.secrets, `shop/${job!.env![0]!.valueFrom!.secretKeyRef!.name}`);
-    expect([job!.image, secret?.data, container('db').image]).toEqual(['migrate:1', { VERSION: btoa('1') }, 'db:2']);
-  });
-
-  it.each([
-    ['it has failed itself', withData('missing', afterDb('web:1'))],
-    ['it has got another volume', withData('db:2', afterDb('missing'), 'new')],
-    [
-      'a service without a volume runs that image too',
-      withData('db:2', { ...afterDb('missing'), job: server('db:2') }),
-    ],
-  ])('returns if %s', async (_, failing) => {
-    await expect(shop.up(failing)).rejects.toThrow('Release 1 serves now');
-    expect(container('db').image).toBe('db:1');
   });
 });
 

@@ -28,6 +28,8 @@ export interface Rollout {
   /** The manifests other than the services' workloads, such as Services, Secrets and Ingresses. */
   readonly objects: readonly Manifest[];
   readonly services: readonly Startable[];
+  /** The workloads of `services`, with the digests and versions that their pods will have. */
+  readonly planned?: readonly Manifest[];
   readonly goal: Goal;
   /** Called before any object is removed or written. It must be repeatable. */
   prepare?(): Promise<void>;

@@ -1,13 +1,16 @@
 // A Job may migrate data, and no rollback undoes that. So a release first takes a VolumeSnapshot of each replicated volume.
 import { type PersistentVolumeClaim } from '#api';
-import { labelValue } from '#compose';
+import { labelValue, objectId } from '#compose';
 import { type ReleaseStatus } from '#compose/releases';
 import { compareText, type DeepReadonly, ignoring, keyOf, objectKey, pollUntil, UserError } from '#machinery';
 import { localPath, volumeAnnotations } from '#volumes';
 import { replicated, volumeSnapshots } from '#volumes/replicated';
+import { type Snapshot } from '../control/snapshot';
 import { isClaim, type LiveObject, POLL_MS, type ProjectObjects } from '../state/project-objects';
 import { listVolumes } from '../state/retained-data';
 import { type ApiSession } from '../state/session';
+import { type ReleaseJob } from './release-job';
+import { type Rollout } from './rollout';
 
 const snapshotLabel = 'compose.nestor.dev/snapshot-of';
 const SNAPSHOT_LIMIT_MS = 120_000;
@@ -23,6 +26,26 @@ const driversOfClasses = new Map<string | undefined, string>([
 ]);
 
 type Snapshots = NonNullable<ReleaseStatus['snapshots']>;
+
+/** The step that takes the snapshots of a release. Undefined if it needs none. */
+export async function planSnapshots(
+  session: ApiSession,
+  { id, content, journal }: ReleaseJob,
+  rollout: Rollout,
+  now: Snapshot,
+): Promise<(() => Promise<void>) | undefined> {
+  if (content instanceof Error || content.flags.snapshot === false) return undefined;
+  // An undeleted claim has the project's data, but becomes the project's own only in this release.
+  const others = rollout.objects.filter((one) => isClaim(one) && !now.owned.map(objectId).includes(objectId(one)));
+  const adopted = await Promise.all(others.map(({ kind, metadata }) => session.objects.find(kind, metadata.name)));
+  const claims = await findReplicatedClaims(session, [...now.owned, ...adopted.filter((one) => one !== undefined)]);
+  if (claims.length === 0) return undefined;
+  return async () => {
+    const snapshots = await takeVolumeSnapshots(session.objects, claims, `${journal.status.number}-${id.slice(0, 5)}`);
+    for (const { claim, snapshot } of snapshots) session.reporter.say(`Volume ${claim} has the snapshot ${snapshot}`);
+    await journal.save({ snapshots });
+  };
+}
 
 /** A claim names its driver only if it was provisioned, and not if it was restored, migrated or undeleted. Then the servers know it. */
 export async function findReplicatedClaims(
