@@ -2,14 +2,19 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { dataDirectory, holderOf, isServerDirectory } from '#cluster';
+import { type PlanFlags } from '#plans';
 import { ChildExit, progressStdio, terminalDialog } from '#terminal';
 import { type ClusterOptions } from './options';
 
 /**
- * In a terminal, offers to start the cluster of the data directory if it does not run. Does nothing if the user declines.
+ * In a terminal, offers to start the cluster of the data directory if it does not run. Does nothing if the user declines, or in a dry run.
  * @param checkFiles rejects if the command would fail anyway
  */
-export async function offerCluster(options: ClusterOptions, checkFiles: () => Promise<void>): Promise<void> {
+export async function offerCluster(
+  options: ClusterOptions & PlanFlags,
+  checkFiles: () => Promise<void>,
+): Promise<void> {
+  if (options.dryRun === true) return;
   if (terminalDialog.isInteractive !== true || (options.kubeconfig ?? options.context) !== undefined) return;
   const directory = dataDirectory(options.dataDir);
   if (isServerDirectory(directory.root) || (await holderOf(directory)) !== undefined) return;
