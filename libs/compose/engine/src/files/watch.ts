@@ -22,6 +22,7 @@ import { isWorkload } from '../state/project-objects';
 import { syncedAnnotation } from '../state/revisions';
 import { type Session } from '../state/session';
 import { up, type UpSummary } from '../release/up';
+import { type UpOptions } from '../up/up-flags';
 import { ContainerFiles } from './container-files';
 import { type Owner, packFiles } from './file-archive';
 import { WatchedFiles } from './watched-files';
@@ -47,6 +48,8 @@ interface WatchRequest {
   /** The result of `selectWatched`. */
   readonly watched: readonly string[];
   readonly startsServices: boolean;
+  /** For the first start, which builds the images unless these flags have the key `build`. */
+  readonly flags?: Partial<UpOptions>;
   /** Seconds. */
   readonly waitTimeout: number;
   readonly onEvent: (event: WatchEvent) => void;
@@ -84,7 +87,7 @@ export async function watch(session: Session, project: Project, request: WatchRe
     // Watching starts first, so that no change during the build is lost.
     const watchers = watched.map((name) => new ServiceWatcher(name, project, session, request));
     if (request.startsServices) {
-      const summary = await up(session, project, { named, waitTimeout, detach: true, build: true });
+      const summary = await up(session, project, { build: true, ...request.flags, named, waitTimeout, detach: true });
       request.onEvent({ event: 'up', ...summary });
     }
     session.reporter.say('Watch enabled');
