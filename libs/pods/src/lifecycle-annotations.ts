@@ -10,6 +10,11 @@ export const signalAnnotation = 'nestor.dev/signal';
 export const deadlineGraceAnnotation = 'nestor.dev/deadline-grace-seconds';
 /** The name of a container. It starts when a client has attached to it, so that the client gets all of its output. */
 export const startOnAttachAnnotation = 'nestor.dev/start-on-attach';
+/**
+ * The key of another annotation. When this pod is deleted, the files that its containers have written pass to the next pod on its node
+ * that has the same namespace, the same value of that annotation, and the same names of containers and images.
+ */
+export const leaveFilesAnnotation = 'nestor.dev/leave-files-to';
 
 /** Whether `restartAnnotation` forbids the restart of a container with this exit code. */
 export function staysExited(annotations: Readonly<Record<string, string>> | undefined, exitCode: number): boolean {
