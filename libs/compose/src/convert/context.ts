@@ -35,6 +35,12 @@ export interface Target {
   readonly nodePaths?: Readonly<Record<string, string>>;
   /** Whether this machine is one of the cluster's servers. */
   readonly isServer?: boolean;
+  /** The ports that an earlier version has opened, and that no file has marked since. Each `port` is as `nameOpenPort` gives it. */
+  readonly unmarkedPorts?: readonly { readonly service: string; readonly port: string }[];
+  /** Whether the cluster consists of Nestor's servers, wherever the command runs. */
+  readonly hasServers?: boolean;
+  /** Whether upstream's kubelet may run the pods, which ignores Nestor's annotations. */
+  readonly hasKubelets?: boolean;
   /** Only for a Nestor cluster on this machine. */
   readonly local?: {
     readonly podCidrs: readonly string[];
