@@ -21,7 +21,8 @@ export async function findLocalVolumes({ nodes }: Pick<DataDirectory, 'nodes'>):
   for (const node of await namesIn(nodes)) {
     const [folder, records] = [join(nodes, node, 'local-volumes'), join(nodes, node, 'volume-records')];
     for (const name of new Set([...(await namesIn(folder)), ...(await namesIn(records))])) {
-      if (name === 'lost+found' || name.endsWith('.tmp')) continue;
+      // The node agent keeps the snapshots of volumes in `.snapshots`.
+      if (['lost+found', '.snapshots'].includes(name) || name.endsWith('.tmp')) continue;
       const own = join(folder, name);
       if ((await stat(own).catch(ignoreCodes('ENOENT')))?.isDirectory() === false) continue;
       const record = JSON.parse((await readPrivateFile(join(records, name))) ?? '{}') as Partial<
