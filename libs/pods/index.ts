@@ -4,6 +4,7 @@ export { type HostPort, hostPortsConflict, hostPortsOf } from './src/host-ports'
 export {
   addressKeyAnnotation,
   deadlineGraceAnnotation,
+  leaveFilesAnnotation,
   restartAnnotation,
   runOnceAnnotation,
   signalAnnotation,
