@@ -14,6 +14,7 @@ import {
   UserError,
 } from '#machinery';
 import { adoptedAnnotation } from '#volumes';
+import { annotateDirectory, type WorkingDirectory } from './working-directory';
 
 export type LiveObject = DeepReadonly<KubernetesObject> & { readonly kind: string };
 export type Change = 'created' | 'updated' | 'unchanged';
@@ -99,6 +100,8 @@ export class ProjectObjects {
     readonly files?: readonly string[],
     /** The paths, if `files` has other names. Earlier versions marked objects with the paths. */
     readonly paths: readonly string[] = [],
+    /** Set only on a cluster of `nestor up`. */
+    readonly directory?: WorkingDirectory,
   ) {
     const digestFile = (file: string): string => (file === '-' ? file : digestOf(file));
     this.origin = (files ?? []).map(digestFile);
@@ -160,8 +163,9 @@ export class ProjectObjects {
     const resource = resourceOf(manifest);
     const live = await this.findOwn(manifest);
     const origin = { [originAnnotation]: this.origin.join() };
+    const written = { ...origin, ...annotateDirectory(this.directory), [digestAnnotation]: digestOf(manifest) };
     if (live !== undefined && isAdoptable(live)) {
-      const annotations = { ...manifest.metadata.annotations, ...origin, [digestAnnotation]: digestOf(manifest) };
+      const annotations = { ...manifest.metadata.annotations, ...written };
       await this.patch(live, { metadata: { labels: manifest.metadata.labels, annotations } });
       return 'updated';
     }
@@ -172,7 +176,7 @@ export class ProjectObjects {
       return 'unchanged';
     }
     const { metadata, ...rest } = forced ?? manifest;
-    const annotations = { ...metadata.annotations, ...origin, [digestAnnotation]: digestOf(manifest) };
+    const annotations = { ...metadata.annotations, ...written };
     return this.replace(live, { ...rest, metadata: { ...metadata, annotations } });
   }
 
