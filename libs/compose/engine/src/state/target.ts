@@ -4,7 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { type PodTemplateSpec, resources } from '#api';
 import { type Manifest, oneOffLabel, type Target, type Note } from '#compose';
 import { type DeepReadonly, ignoring, parseQuantity, quantityToNumber, UserError } from '#machinery';
-import { type HostPort, hostPortsOf } from '#pods';
+import { type HostPort, hostPortsOf, runsKubelet } from '#pods';
 import { teamOf } from '#teams';
 import { readListener } from './localhost';
 import { describePortHolder } from './pod-state';
@@ -13,7 +13,11 @@ import { type Cluster } from './session';
 
 /** What the converter must know about the cluster. */
 export async function describeTarget({ client, local }: Cluster, namespace: string): Promise<Target> {
-  const nodes = (await ignoring(client.list(resources.nodes), 'Forbidden'))?.items ?? [];
+  const [nodeList, isUpstream] = await Promise.all([
+    ignoring(client.list(resources.nodes), 'Forbidden'),
+    local === undefined && isUpstreamKubernetes(client),
+  ]);
+  const nodes = nodeList?.items ?? [];
   const runtimes = nodes.map(({ status }) => status?.nodeInfo?.containerRuntimeVersion.split('://')[0]);
   const addresses = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
   const machine = {
@@ -25,9 +29,16 @@ export async function describeTarget({ client, local }: Cluster, namespace: stri
     isManaged: true,
     isSimulated: runtimes.includes('fake'),
     lacksRuntime: runtimes.length > 0 && runtimes.every((name) => name === 'unknown'),
+    hasKubelets: isUpstream || nodes.some(runsKubelet),
     isServer: local?.isServer,
     local: local && machine,
   };
+}
+
+/** Upstream's API server is compiled by Go. Every user may read the version, unlike the nodes. */
+async function isUpstreamKubernetes(client: Cluster['client']): Promise<boolean> {
+  const { compiler } = (await client.raw({ method: 'GET', path: '/version' })) as { compiler?: string };
+  return compiler === 'gc';
 }
 
 /** What the namespace allows, as far as the user may read it. */
