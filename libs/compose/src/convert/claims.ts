@@ -1,6 +1,7 @@
 import { type PersistentVolumeClaim, type Pod, type PodSpec } from '#api';
 import { digestOf, labelValue, objectName, projectLabel, roleLabel, volumeAnnotation } from '../labels';
 import { type Mount } from '../load/keys';
+import { ComposeError, positionOf } from '../problems';
 import { networkOwnerOf, type Project } from '../project';
 import {
   byteQuantity,
@@ -16,6 +17,17 @@ const MIB = 1024 ** 2;
 const CLAIM_BYTES = 10 * 1024 * MIB;
 /** How many claims without a size fit into a small quota. */
 const CLAIMS_PER_QUOTA = 10;
+
+/** On a claim for which the file has settings: `ClaimSettings` as JSON. */
+export const claimSettingsAnnotation = 'compose.nestor.dev/settings';
+
+/** Tells what the file has set from defaults, and from what others have added to the claim. */
+export interface ClaimSettings {
+  /** `x-nestor.size`, as a quantity. */
+  readonly size?: string;
+  /** The keys of `labels`. Those whose values no label can hold are annotations. */
+  readonly labels?: readonly string[];
+}
 
 /** A mount of a claim that starts with what the image has at `mountPath`. */
 export interface ImageContent {
@@ -39,7 +51,7 @@ export function anonymousClaimName(volume: string): string {
   return `${objectName(volume)}-${digestOf(volume, 6)}`;
 }
 
-/** The claim of a named volume, or of an anonymous one of `owner`. */
+/** The claim of a named volume, or of an anonymous one of `owner`. @throws ComposeError */
 export function claimOf(owner: ServiceContext, { source, target }: Mount): Manifest & PersistentVolumeClaim {
   const volume = source ? owner.project.volumes[source] : undefined;
   const anonymous = `${owner.name}:${target}`;
@@ -49,12 +61,25 @@ export function claimOf(owner: ServiceContext, { source, target }: Mount): Manif
   const { class: storageClassName, size } = (hasSettings && volume?.['x-nestor']) || {};
   const share = Math.floor((owner.target.storageQuota ?? Infinity) / CLAIMS_PER_QUOTA / MIB) * MIB;
   const storage = byteQuantity(size || Math.min(CLAIM_BYTES, share || MIB));
-  if (!size && share < CLAIM_BYTES && !volume?.external && !owner.target.claims?.has(name))
-    owner.note('volumes', `the new volume ${name} gets ${storage} of the quota; x-nestor.size sets a volume's size`);
+  if (volume?.external && (size || storageClassName))
+    throw new ComposeError(
+      positionOf(volume, 'x-nestor'),
+      `volumes.${source}: up does not change an external volume, so x-nestor has no effect; remove one of the two keys`,
+    );
+  const settings: ClaimSettings = {
+    ...(size && { size: storage }),
+    ...(volume?.labels && { labels: Object.keys(volume.labels) }),
+  };
+  const isRecorded = owner.target.isManaged && Object.keys(settings).length > 0;
+  const annotations = {
+    ...metadata.annotations,
+    [volumeAnnotation]: volume?.name ?? anonymous,
+    ...(isRecorded && { [claimSettingsAnnotation]: JSON.stringify(settings) }),
+  };
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
-    metadata: { ...metadata, annotations: { ...metadata.annotations, [volumeAnnotation]: volume?.name ?? anonymous } },
+    metadata: { ...metadata, annotations },
     spec: {
       accessModes: ['ReadWriteOnce'],
       storageClassName,
