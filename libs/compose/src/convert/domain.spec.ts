@@ -18,7 +18,7 @@ it('gives a volume its class and size, and never lets two versions write to it',
     spec: { storageClassName: 'replicated', resources: { requests: { storage: '2Gi' } } },
   });
   expect(services[0]?.workload.spec).toMatchObject({ strategy: { type: 'Recreate' } });
-  expect(warnings.join()).toContain('stops the old version first');
+  expect(warnings.join()).not.toContain('x-nestor');
 });
 
 it('ignores x-nestor on the local cluster', () => {
@@ -59,7 +59,7 @@ it.each([
   expect(() => convert(file, anyCluster)).toThrow(message);
 });
 
-it('warns about keys without a domain', () => {
+it('notes keys without a domain', () => {
   const { warnings } = convert(web('x-nestor: { domain: [], redirect_from: a.example }'), anyCluster);
   expect(warnings.join()).toContain('no effect without a domain');
 });

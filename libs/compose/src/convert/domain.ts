@@ -5,6 +5,7 @@ import { networkOwnerOf } from '../project';
 import { isProduction, type Manifest, type ProjectContext, ServiceContext } from './context';
 import { exposedPortsOf, virtualPortsOf } from './names';
 import { policy } from './networks';
+import { isNamedPublic } from './port-marks';
 import { isCopiedFile } from './project-directories';
 
 /** How long a replaced pod keeps serving, until every server has stopped sending it requests. */
@@ -52,10 +53,10 @@ function behindIngress(context: ServiceContext): Service {
   const { ports = [], deploy, 'x-nestor': { domain: [domain] = [], port: given } = {} } = service;
   if (domain === undefined) {
     // On a laptop, `port` is the port behind the service's name below `localhost`.
-    const { schedule, port: _, ...others } = service['x-nestor'] ?? {};
-    if ((schedule ?? given) === undefined || Object.keys(others).length > 0)
-      context.note('x-nestor', 'it has no effect without a domain');
-    return { ...service, 'x-nestor': schedule === undefined ? undefined : { schedule } };
+    const { schedule: _schedule, public: _marks, port: _port, domain: _none, ...ofDomain } = service['x-nestor'] ?? {};
+    const unused = Object.keys(ofDomain);
+    if (unused.length > 0) context.note('x-nestor', `${unused.join(', ')} has no effect without a domain`);
+    return { ...service, 'x-nestor': { ...service['x-nestor'], domain: undefined } };
   }
   checkDomainKeys(context);
   const known = new Set([
@@ -73,16 +74,11 @@ function behindIngress(context: ServiceContext): Service {
         context.target.imageVolumes?.get(member)?.length ||
         volumes?.some((one) => one.type !== 'tmpfs' && !one.read_only && !isCopiedFile(context, one)),
     );
-  if (hasData && deploy?.update_config?.order === undefined)
-    context.note(
-      'x-nestor',
-      'an update stops the old version first, because it writes to volumes; if two versions can share them, set deploy.update_config.order: start-first',
-    );
   return {
     ...service,
     'x-nestor': { ...service['x-nestor'], port },
     // Otherwise the service would also be public without TLS.
-    ports: ports.filter(({ target }) => target !== port),
+    ports: ports.filter((one) => one.target !== port || isNamedPublic(service, one)),
     deploy: { ...deploy, update_config: { order: hasData ? 'stop-first' : 'start-first', ...deploy?.update_config } },
   };
 }

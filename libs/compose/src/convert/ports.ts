@@ -1,12 +1,20 @@
 import { type ContainerPort, type Service as KubernetesService } from '#api';
 import { isValidPortName } from '#machinery';
 import { type Port } from '../load/keys';
-import { parsePortRange } from '../load/short-syntax';
 import { replicasOf } from '../project';
-import { isDeployed, isProduction, type Manifest, type ServiceContext } from './context';
+import { isProduction, type Manifest, type ServiceContext } from './context';
 import { exposedPortsOf } from './names';
 import { isConfined, policy } from './networks';
 import { portForwarderOf } from './port-forwarder';
+import {
+  checkMarks,
+  findKeptPort,
+  hostAddressOf,
+  hostPortOf,
+  isPublished,
+  readMark,
+  withPublicMarks,
+} from './port-marks';
 
 export interface Publication {
   readonly containerPorts: ContainerPort[];
@@ -21,74 +29,67 @@ function needsBalancing({ service, target }: ServiceContext, port: Port): boolea
   return replicasOf(service) > 1 || service.deploy?.update_config?.order === 'start-first';
 }
 
-/** Publishes `ports`: as host ports, through a Service if replicas share them, and as node ports if the file names no number. */
+/**
+ * Publishes `ports`: as host ports, through a Service if replicas share them, and as node ports if the file names no number. A port that
+ * is not published remains a port of the container. @throws ComposeError
+ */
 export function publicationOf(context: ServiceContext): Publication {
-  const ports = publishablePortsOf(context);
-  if (isDeployed(context.target)) reportPublicPorts(context, ports);
+  checkMarks(context);
+  const declared = publishablePortsOf(context);
+  const ports = declared.filter((port) => isPublished(context, port));
   const numbered = ports.filter((port) => hostPortOf(port) !== undefined);
   const balanced = numbered.filter((port) => needsBalancing(context, port));
   const random = ports.filter((port) => !numbered.includes(port));
-  const published = ports.map((port) => containerPortOf(context, port, !balanced.includes(port)));
+  const isOnHost = (port: Port): boolean => numbered.includes(port) && !balanced.includes(port);
+  const containerPorts = declared.map((port) => containerPortOf(context, port, isOnHost(port)));
+  const opened = ports.map((port) => ({ containerPort: port.target, protocol: protocolOf(port) }));
   const exposed = exposedPortsOf(context).filter(
     ({ containerPort, protocol }) =>
-      !ports.some((port) => port.target === containerPort && protocolOf(port) === protocol),
+      !declared.some((port) => port.target === containerPort && protocolOf(port) === protocol),
   );
   return {
-    containerPorts: [...published, ...exposed],
+    containerPorts: [...containerPorts, ...exposed],
     objects: [
       ...(balanced.length === 0 ? [] : balancerOf(context, balanced)),
       ...(random.length === 0 ? [] : [serviceOf(context, 'node-ports', 'NodePort', random)]),
-      ...(ports.length === 0
-        ? []
-        : [openingOf(context, `published-${context.objectName}`, context.selector, published)]),
+      ...(ports.length === 0 ? [] : [openingOf(context, `published-${context.objectName}`, context.selector, opened)]),
     ],
   };
 }
 
 function usesLoadBalancer({ target }: ServiceContext): boolean {
-  return target.local === undefined || target.forbidsHost === true;
-}
-
-function reportPublicPorts(context: ServiceContext, ports: readonly Port[]): void {
-  if (context.service.network_mode === 'host')
-    context.note('network_mode', 'every port on which the service listens is public; remove this key to close them');
-  for (const port of ports.filter(({ host_ip: address = '' }) => !/^(127\.|::1$)/.test(address))) {
-    const where = `port ${hostPortOf(port) ?? 'chosen by the cluster'} of ${hostAddressOf(port) ?? 'the servers'}`;
-    const closed = `127.0.0.1:${hostPortOf(port) ?? port.target}:${port.target}`;
-    const advice = `to close it, remove it or write "${closed}"; other services still reach it`;
-    context.note('ports', `${port.target}/${port.protocol ?? 'tcp'} is public at the ${where}; ${advice}`, port);
-  }
+  return isProduction(target) || target.forbidsHost === true;
 }
 
 function publishablePortsOf(context: ServiceContext): Port[] {
   const { ports = [], network_mode: mode } = context.service;
-  if (mode?.startsWith('service:')) return [];
-  if (ports.length > 0 && (mode === 'host' || isConfined(context))) {
-    const reason = mode === 'host' ? "the service is on the host's network" : 'no network of the service leads outside';
-    context.note('ports', `as in Docker, nothing is published, because ${reason}`);
+  if (mode?.startsWith('service:') || ports.length === 0) return [];
+  if (mode === 'host') {
+    context.note('ports', "as in Docker, they have no effect, because the service is on the host's network");
+    return [];
+  }
+  if (isConfined(context)) {
+    for (const port of ports)
+      reportUnpublished(context, port, 'no network of the service leads outside', 'add such a network');
     return [];
   }
   return ports.filter((port) => {
     if (port.target < 1 || port.target > 65_535) throw context.error('ports', 'target must be from 1 to 65535', port);
-    if (port.published?.includes('-')) context.note('ports', `only the first port of ${port.published} is used`, port);
-    if (port.app_protocol && isProduction(context.target)) context.note('ports', 'app_protocol has no effect', port);
+    if (isPublished(context, port) && port.published?.includes('-'))
+      context.note('ports', `only the first port of ${port.published} is used`, port);
+    if (port.app_protocol && !context.target.isManaged) context.note('ports', 'app_protocol has no effect', port);
     const isShared = needsBalancing(context, port) && usesLoadBalancer(context);
     if (hostAddressOf(port) === undefined || (hostPortOf(port) !== undefined && !isShared)) return true;
-    context.note(
-      'ports',
-      `${port.target} is not published, because a Service cannot listen only on ${port.host_ip}; use kubectl port-forward`,
-      port,
-    );
+    reportUnpublished(context, port, `a Service cannot listen only on ${port.host_ip}`, 'remove the address');
     return false;
   });
 }
 
-function hostPortOf({ published = '' }: Port): number | undefined {
-  return parsePortRange(published)?.first || undefined;
-}
-
-function hostAddressOf({ host_ip: address = '' }: Port): string | undefined {
-  return ['', '0.0.0.0'].includes(address) ? undefined : address;
+/** Where ports need a mark, nobody counts on a port that has none. @throws ComposeError if the port is marked as public */
+function reportUnpublished(context: ServiceContext, port: Port, reason: string, remedy: string): void {
+  if (!isProduction(context.target)) context.note('ports', `${port.target} is not published, because ${reason}`, port);
+  else if (readMark(context.service, port))
+    throw context.error('ports', `${port.target} cannot be public, because ${reason}; ${remedy}`, port);
 }
 
 function protocolOf({ protocol = 'tcp' }: Port): string {
@@ -110,11 +111,11 @@ function containerPortOf(context: ServiceContext, port: Port, isOnHost: boolean)
 function balancerOf(context: ServiceContext, ports: readonly Port[]): Manifest[] {
   const { target } = context;
   if (usesLoadBalancer(context)) {
-    if (!target.forbidsHost)
+    if (!target.isManaged)
       context.note('ports', 'replicas share these ports through a Service, which needs a load balancer');
     const balancer = serviceOf(context, 'published', 'LoadBalancer', ports);
     // Nestor's servers need no node ports, which would be public, too.
-    if (target.isTeam && isProduction(target))
+    if (target.isManaged && isProduction(target))
       balancer.spec = { ...balancer.spec, allocateLoadBalancerNodePorts: false };
     return [balancer];
   }
@@ -143,12 +144,25 @@ function serviceOf(
     const port = hostPortOf(one) ?? one.target;
     return { name: `${one.protocol ?? 'tcp'}-${port}`, protocol: protocolOf(one), port, targetPort: one.target };
   });
-  return {
+  return withPublicMarks(context, {
     apiVersion: 'v1',
     kind: 'Service',
     metadata: context.metadata(`${context.objectName}-${suffix}`),
-    spec: { type, selector: context.selector, ports: [...new Map(entries.map((one) => [one.name, one])).values()] },
-  };
+    spec: {
+      type,
+      selector: context.selector,
+      ports: [...new Map(entries.map((one) => [one.name, one])).values()],
+      ...(keepsClientAddress(context, ports) && { externalTrafficPolicy: 'Local' }),
+    },
+  });
+}
+
+/**
+ * Otherwise clients get an address of the pods' range, which databases tend to trust. The price is that only nodes with a ready pod
+ * accept connections, as with a host port. So ports that are merely kept stay on all nodes that have them now.
+ */
+function keepsClientAddress(context: ServiceContext, ports: readonly Port[]): boolean {
+  return isProduction(context.target) && !ports.every((port) => findKeptPort(context, port)?.isForwardedByNodes);
 }
 
 /** Everybody outside the cluster. Where the addresses of pods are unknown: everybody. */

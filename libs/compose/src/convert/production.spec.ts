@@ -54,13 +54,12 @@ describe.each([
     },
   );
 
-  it('says which ports are public, and how to close them', () => {
-    const { warnings } = convert(web('ports: ["5432:5432", "127.0.0.1:81:81", "[::1]:82:82"]'), target);
-    expect(warnings).toEqual([expect.stringMatching(/5432\/tcp is public.*write "127.0.0.1:5432:5432"/)]);
-  });
-
   it('uses nothing of the host in a team, and publishes no loopback port', () => {
-    const file = web('ports: ["5432:5432", "127.0.0.1:81:81"]', 'volumes: [/etc/localtime:/etc/localtime:ro, /cache]');
+    const file = web(
+      'ports: ["5432:5432", "127.0.0.1:81:81"]',
+      'volumes: [/etc/localtime:/etc/localtime:ro, /cache]',
+      'x-nestor: { public: true }',
+    );
     const plan = convert(file, { ...target, isTeam: true, forbidsHost: true, storageQuota: 50 * 1024 ** 3 });
     expect(JSON.stringify(plan)).not.toMatch(/"host(Port|Path)"/);
     expect(plan.objects.find(({ metadata }) => metadata.name === 'web-published')).toMatchObject({
