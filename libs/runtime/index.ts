@@ -1,5 +1,6 @@
 /** The container runtime interface, with its implementations. See README.md. */
 export * from './src/container-runtime';
+export { execBounded } from './src/bounded-exec';
 export { interfacesOfMachine } from './src/stats/interface-stats';
 export {
   type DetailedContainerStats,
