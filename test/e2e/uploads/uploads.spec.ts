@@ -404,11 +404,14 @@ describe('uploaded images', () => {
     expect((await replace(template, 5)).spec?.template).toEqual(created.spec?.template);
     expect(pinOf(await restart('2'))).toBe(second.id);
     expect(pinOf(await replace(restarted.spec!.template))).toBe(first.id);
+    expect(pinOf(await restart('3'))).toBe(first.id);
+    const third = await lab.upload(namespace, [three]);
+    expect(pinOf(await restart('4'))).toBe(third.id);
     const other = await replace({ ...template, spec: { containers: [{ name: 'main', image: 'nginx' }] } });
     expect(other.spec?.template.metadata?.annotations).toBeUndefined();
   });
 
-  it('warns that helm rollback keeps the newer upload of a name', async () => {
+  it('returns to the upload of a Helm revision, or refuses the rollback', async () => {
     const chart = lab.path(8);
     const deployment = {
       apiVersion: 'apps/v1',
@@ -428,13 +431,40 @@ describe('uploaded images', () => {
       HELM_NAMESPACE: namespace,
     };
     const helm = async (...args: string[]) => (await promisify(execFile)(await helmPath(), args, { env })).stderr;
-    const warning = `helm rollback does not bring back an earlier upload of ${app}`;
-    await lab.upload(namespace, [one]);
+    const key = { namespace, name: 'app' };
+    const running = async () => readPins((await lab.client.get(resources.deployments, key)).spec?.template).get(app);
+    const restart = (time: string) =>
+      lab.client.patch(resources.deployments, key, 'merge', {
+        spec: { template: { metadata: { annotations: { time } } } },
+      });
+    const good = await lab.upload(namespace, [one]);
     await helm('install', 'app', chart);
-    expect(await helm('rollback', 'app', '1')).not.toContain(warning);
-    await lab.upload(namespace, [two]);
-    expect(await helm('upgrade', 'app', chart)).not.toContain(warning);
-    expect(await helm('rollback', 'app', '1')).toContain(warning);
+    const bad = await lab.upload(namespace, [two]);
+    await restart('1');
+    await helm('upgrade', 'app', chart);
+
+    await expect(helm('rollback', 'app', '1', '--server-side=false')).rejects.toThrow(
+      'kubectl rollout undo deployment/app',
+    );
+    expect(await running()).toBe(bad.id);
+    await helm('rollback', 'app', '1');
+    expect(await running()).toBe(good.id);
+    await restart('2');
+    expect(await running()).toBe(good.id);
+    await helm('rollback', 'app', '2');
+    expect(await running()).toBe(bad.id);
+
+    const jobTemplate = { spec: { template: { spec: { containers, restartPolicy: 'Never' } } } };
+    const cronJob = {
+      apiVersion: 'batch/v1',
+      kind: 'CronJob',
+      metadata: key,
+      spec: { schedule: '@yearly', jobTemplate },
+    };
+    writeFileSync(`${chart}/templates/job.yaml`, JSON.stringify(cronJob));
+    await helm('upgrade', 'app', chart);
+    await lab.upload(namespace, [three]);
+    await expect(helm('rollback', 'app', '5')).rejects.toThrow('a CronJob always gets the latest upload');
   });
 
   it('frees a version whose retention has ended during a restart of all servers', async () => {

@@ -84,8 +84,7 @@ export class UploadCommitter {
     const blobs = blobsOf([{ id, layers }]);
     const { missing, bytes } = await this.gather(namespace, blobs);
     if (missing.length > 0) return respond(missing);
-    if (!(await this.copies.copyToAnotherServer(namespace, blobs)))
-      warnings.push('the cluster has one server, so only backups have another copy of the image');
+    await this.copies.copyToAnotherServer(namespace, blobs);
     // The request was authorized for the namespace that had this name at its start.
     if ((await this.readUid(namespace)) !== uid)
       throw badRequest(`the namespace ${namespace} was deleted during the upload`);

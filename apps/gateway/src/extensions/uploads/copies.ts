@@ -67,20 +67,18 @@ export class UploadCopies implements BeforeApplicationShutdown {
   }
 
   /**
-   * Asks all other servers to fetch the blobs, and resolves when the first has them.
-   * @returns false if there is no other server
+   * Asks all other servers to fetch the blobs, and resolves when the first has them. Does nothing on the only server.
    * @throws ServiceUnavailable with the cause at each server
    */
-  async copyToAnotherServer(namespace: string, digests: readonly string[]): Promise<boolean> {
+  async copyToAnotherServer(namespace: string, digests: readonly string[]): Promise<void> {
     const peers = await this.peers();
-    if (peers.length === 0) return false;
+    if (peers.length === 0) return;
     await Promise.any(peers.map((peer) => this.clientOf(peer, namespace).copy(digests))).catch(
       ({ errors }: AggregateError) => {
         const causes = peers.map((peer, index) => describeFailure(peer, errors[index]));
         throw serviceUnavailable(`no other server could store a copy of the image: ${causes.join('; ')}`);
       },
     );
-    return true;
   }
 
   private async fetchFromAny(namespace: string, digest: string, skipsSilentServers: boolean): Promise<void> {

@@ -64,9 +64,11 @@ export function listImageUses(table: ResourceTable, namespace: string): ImageUse
       }
     }),
   );
-  // The releases of a Compose project outlive its workloads and their rollout histories.
-  const ofReleases = cachedObjects(table.require(resources.configMaps), namespace).flatMap((object) =>
-    listPins(object).map(([image, id]) => ({ user: `configmap/${object.metadata?.name}`, image, id })),
+  // The releases of a Compose project or a Helm chart outlive its workloads and their rollout histories.
+  const ofReleases = [resources.configMaps, resources.secrets].flatMap((definition) =>
+    cachedObjects(table.require(definition), namespace).flatMap((object) =>
+      listPins(object).map(([image, id]) => ({ user: `${definition.singular}/${object.metadata?.name}`, image, id })),
+    ),
   );
   const served = table.find(releases.group, releases.version, releases.plural);
   // A release that waits has no workloads yet.
