@@ -1,4 +1,4 @@
-import { type Lookup } from './load/interpolate';
+import { type EmptyVariable, type Lookup } from './load/interpolate';
 import { type Dependency, type FileSource, type Network, type Service, type Volume } from './load/keys';
 import { type Dictionary } from './load/shapes';
 
@@ -22,6 +22,8 @@ export interface Project {
   readonly lookup: Lookup;
   /** The results of `lookup` so far. */
   readonly variables: ReadonlyMap<string, string | undefined>;
+  /** The variables without a value and without a default, except in services that are not selected. */
+  readonly emptyVariables: readonly EmptyVariable[];
 }
 
 /** What `depends_on` names, and what `links`, `volumes_from` and shared namespaces imply. */

@@ -5,7 +5,7 @@ import { type ClusterOptions, reporterFor, notePrinter, withRunningProject } fro
 export async function releases(options: ClusterOptions & { format: 'table' | 'json' }): Promise<void> {
   const all = await withRunningProject(options, ({ objects }) => engine.listReleases(objects));
   if (options.format === 'json') return console.log(JSON.stringify(all));
-  if (all.length === 0) return console.log('The project has no releases. Each up on a remote cluster records one.');
+  if (all.length === 0) return console.log('The project has no releases. Each up on servers records one.');
   console.log(alignColumns(engine.tabulateReleases(all)));
 }
 

@@ -24,6 +24,10 @@ export interface GitState {
   readonly subject: string;
   /** Whether the tree had changes that were not committed. */
   readonly isDirty: boolean;
+  /** The committer's time. Releases of version 0.4.0 have neither this field nor the next. */
+  readonly committedAt?: string;
+  /** The name that the repository has in all its clones. */
+  readonly repository?: string;
 }
 
 /** Only `cancel` can change after the creation. */

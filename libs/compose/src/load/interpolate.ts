@@ -3,9 +3,20 @@ import { ComposeError, type Position, type Note } from '../problems';
 /** Returns the value of a variable, or undefined if it is not set. */
 export type Lookup = (name: string) => string | undefined;
 
+export interface EmptyVariable {
+  readonly name: string;
+  /** False if the variable does not exist at all. */
+  readonly isSet: boolean;
+  readonly path?: string;
+}
+
 export interface Interpolation {
   readonly lookup: Lookup;
   readonly note: Note;
+  /** `services.web.ports`. Absent in an env file. */
+  readonly path?: string;
+  /** Collects the references without a default whose variable has no value. */
+  readonly empty?: EmptyVariable[];
   /** Collects the required variables that have no value. Without it, the first one throws. */
   readonly missing?: ComposeError[];
 }
@@ -57,6 +68,7 @@ function evaluate(expression: string, position: Position, context: Interpolation
   const value = context.lookup(name);
   if (operator === undefined) {
     if (value === undefined) context.note(position, `the variable ${name} is not set, so it is empty`);
+    if (!value) context.empty?.push({ name, isSet: value !== undefined, path: context.path });
     return value ?? '';
   }
   const isSet = value !== undefined && (colon === '' || value !== '');

@@ -5,7 +5,7 @@ import { checkProject, reportLimitations, selectServices } from './check-project
 import { withImagesOfCopy } from './copy-images';
 import { parseDotenv, parseRawEnv } from './dotenv';
 import { readText } from './files';
-import { type Interpolation, type Lookup } from './interpolate';
+import { type EmptyVariable, type Interpolation, type Lookup } from './interpolate';
 import { type Network, type Service } from './keys';
 import { locateProject, type ProjectOptions } from './locate';
 import { mergeDocuments } from './merge-files';
@@ -49,20 +49,26 @@ function readProject(
   const { name, directory, files, documents, lookup: find } = locateProject(options);
   const variables = new Map<string, string | undefined>();
   const lookup: Lookup = (variable) => variables.set(variable, find(variable)).get(variable);
-  const file = mergeDocuments(documents, { lookup, note, missing, directory, including: [] });
+  const empty: EmptyVariable[] = [];
+  const file = mergeDocuments(documents, { lookup, note, missing, empty, directory, including: [] });
   const all = file.services ?? {};
   if (Object.keys(all).length === 0) throw new ComposeError(documents[0]?.position, 'the project has no services');
   const listedProfiles = (lookup('COMPOSE_PROFILES') ?? '').split(',').map((profile) => profile.trim());
   const selected = selectServices(all, named, options.profiles?.length ? options.profiles : listedProfiles, note);
   const resolved = Object.fromEntries(
-    (readsEnvFiles ? selected : []).map((key) => [key, withVariables(all[key] ?? {}, { lookup, note, missing })]),
+    (readsEnvFiles ? selected : []).map((key) => [
+      key,
+      withVariables(all[key] ?? {}, { lookup, note, missing, empty }),
+    ]),
   );
+  const inactive = Object.keys(all).filter((key) => !selected.includes(key));
   const project = {
     name,
     directory,
     files,
     lookup,
     variables,
+    emptyVariables: empty.filter(({ path }) => !inactive.some((key) => path?.startsWith(`services.${key}.`))),
     selected,
     services: { ...all, ...resolved },
     networks: withNames<Network>({ default: {}, ...file.networks }, name),
@@ -89,11 +95,14 @@ function withNames<T extends Pick<Network, 'name' | 'external'>>(
 }
 
 /** Moves the variables of `env_file` into `environment`, and the labels of `label_file` into `labels`. */
-function withVariables(service: Service, { lookup, note, missing }: Required<Interpolation>): Service {
+function withVariables(
+  service: Service,
+  { lookup, note, missing, empty }: Required<Omit<Interpolation, 'path'>>,
+): Service {
   const { env_file: envFiles = [], label_file: labelFiles = [], ...rest } = service;
   const environment = withInherited(service.environment, lookup);
   const variables = new Map<string, string>();
-  const context = { note, lookup: (name: string) => lookup(name) ?? environment[name] ?? undefined };
+  const context = { note, empty, lookup: (name: string) => lookup(name) ?? environment[name] ?? undefined };
   for (const envFile of envFiles) {
     const { path, required, format } = envFile;
     if (required === false && !existsSync(path)) continue;

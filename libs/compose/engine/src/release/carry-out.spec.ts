@@ -32,7 +32,7 @@ async function deployWithCrashes(shop: Shop, file: object, lives: number[], stor
     const project = loadProject(source, []);
     return { name: project.name, files: project.files, project };
   });
-  const prepared = await prepareUp(session, session.project!, { named: [], waitTimeout: 600 });
+  const prepared = await prepareUp(session, session.project!, { named: [], waitTimeout: 600 }, async () => undefined);
   const content = JSON.parse(JSON.stringify(prepared.content));
   const { client: api, clock, files } = session.objects;
   let migrations = 0;

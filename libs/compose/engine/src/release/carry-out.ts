@@ -14,8 +14,10 @@ import { openVariableRollout } from './edit-variable';
 import { openFilesRollout } from './files-rollout';
 import { type Journal, type StatusChange } from './journal';
 import { addRecord, judge, nextNumber, OverwrittenError } from './record-release';
+import { refuseNewRisks } from './release-risks';
 import { RestoreRollout } from './restore-rollout';
 import { type Rollout, runRollout } from './rollout';
+import { selectDisturbedMigrations, waitForMigrations } from './running-migrations';
 import { pruneVolumeSnapshots, findReplicatedClaims, takeVolumeSnapshots } from './volume-snapshots';
 import { ReleaseRecovery } from './recovery';
 import { digestWithData, type ReleaseJob, ReleaseRecorder } from './release-job';
@@ -61,10 +63,11 @@ class ReleaseRun {
   private async deploy(): Promise<void> {
     const { journal, session, job } = this;
     const { objects } = session;
-    const now = await takeSnapshot(objects);
+    let now = await takeSnapshot(objects);
     if (journal.status.startDigest === undefined) await this.begin(now);
     const { content } = job;
     if (content instanceof Error) throw content;
+    if (journal.status.rollout === undefined) now = await this.waitUntilSafe(content, now);
     const { rollout: progress, number } = journal.status;
     const claims =
       content.flags.snapshot === false
@@ -84,6 +87,21 @@ class ReleaseRun {
     if (journal.status.snapshots !== undefined)
       await this.recorder.noteOnFailure('cannot remove old snapshots', () => pruneVolumeSnapshots(objects));
     await this.end(await this.recordSuccess(content));
+  }
+
+  /** Changes no service. Resolves with what runs when the rollout may begin. */
+  private async waitUntilSafe(content: Content, now: Snapshot): Promise<Snapshot> {
+    const { session, job, journal } = this;
+    await refuseNewRisks(session.objects, content, now, job.author);
+    if (content.flags.replace === true) return now;
+    const rollout = await this.openRollout(content, now, undefined);
+    const migrations = selectDisturbedMigrations(rollout, now);
+    if (migrations.length === 0) return now;
+    const names = migrations.map(serviceOf).join(', ');
+    await journal.save({ message: `Waiting for ${names} of an earlier release, which is still running` });
+    await waitForMigrations(session.objects, migrations, content.flags.waitTimeout * 1000);
+    await journal.save({ message: null });
+    return takeSnapshot(session.objects);
   }
 
   /** An undeleted claim has the project's data, but becomes the project's own only in this release. */

@@ -3,25 +3,25 @@ import { type PlanFlags, runPlan } from '#plans';
 import { selectAnonymousVolumes } from '../control/removal';
 import { type LiveObject } from '../state/project-objects';
 import { describeClaimDeletions } from '../state/retained-data';
-import { planDialog, type Session } from '../state/session';
-import { formatChanges, type ReleasePlan } from '../up/describe-changes';
+import { isProductionCluster, planDialog, type Session } from '../state/session';
+import { formatChanges } from '../up/describe-changes';
 import { isRecreated, type UpRequest } from '../up/up-flags';
-import { previewUp } from './up';
+import { previewUp, type ReleasePreview } from './up';
 
 /**
  * Has the deletions of `up --renew-anon-volumes` confirmed before anything is built, and then calls `start`. Any other `up` deletes no volume.
- * @returns the plan of a dry run on a remote cluster
+ * @returns the plan of a dry run on servers
  */
 export async function confirmUp(
   session: Session,
   project: Project,
   request: UpRequest & PlanFlags,
   start: () => Promise<void>,
-): Promise<ReleasePlan | undefined> {
+): Promise<ReleasePreview | undefined> {
   const services = request.deps === false && request.named.length > 0 ? request.named : project.selected;
-  // On this machine, the plan depends on images that may have to be pulled first.
+  // On the cluster of `nestor up`, the plan depends on images that may have to be pulled first.
   const preview =
-    request.dryRun && session.cluster.local === undefined ? await previewUp(session, project, request) : undefined;
+    request.dryRun && isProductionCluster(session.cluster) ? await previewUp(session, project, request) : undefined;
   const built = services.filter((name) => project.services[name]?.build && request.build !== false);
   const details = preview && [
     ...formatChanges(preview).map((line) => `  ${session.reporter.escape(line)}`),
@@ -41,6 +41,7 @@ export async function confirmUp(
         `This creates or updates ${services.join(', ')}, and removes the services that the files no longer have.`,
         ...(details ?? []),
       ],
+      risks: preview?.risks,
       deletes,
       keeps: [deletes.length > 0 ? 'all other volumes' : 'all volumes'],
       reliesOn: claims.map(({ metadata }) => metadata?.uid),

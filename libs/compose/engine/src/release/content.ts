@@ -26,6 +26,8 @@ export interface ReleaseFlags {
   readonly snapshot?: boolean;
   /** Ends the releases that run or wait, instead of waiting for them. */
   readonly replace?: boolean;
+  /** The names of the risks that the author has accepted. */
+  readonly accept?: readonly string[];
 }
 
 /** The objects of an earlier release. */

@@ -1,11 +1,18 @@
-import { type Deployment, type Secret } from '#api';
+import { type PodTemplateSpec, type Secret } from '#api';
 import { digestOf, labelValue, type Manifest, projectLabel, serviceLabel } from '#compose';
 import { UserError } from '#machinery';
 import { servicesIn } from '../control/removal';
 import { type Snapshot } from '../control/snapshot';
 import { containersOf } from '../state/image-facts';
 import { splitByService } from '../state/pod-members';
-import { digestAnnotation, isScheduled, isWorkload, originAnnotation, serviceOf } from '../state/project-objects';
+import {
+  asJob,
+  digestAnnotation,
+  isScheduled,
+  isWorkload,
+  originAnnotation,
+  serviceOf,
+} from '../state/project-objects';
 import { type RecordContent } from '../state/records';
 import { plannedRevision } from '../state/revisions';
 import { revisionAnnotation } from '../state/service-state';
@@ -39,15 +46,36 @@ function editVariable(
   manifests: readonly Manifest[],
   edit: Omit<VariableContent, 'type' | 'flags'>,
 ): readonly Manifest[] {
-  const { service, name, value } = edit;
+  const { service, name } = edit;
   const original = manifests.find((one) => isWorkload(one) && servicesIn(one).includes(labelValue(service)));
   if (manifests.some((one) => isScheduled(one) && serviceOf(one) === labelValue(service)))
     throw new UserError(`${service} has a schedule; change its variable in the files, and run nestor compose up`);
   if (original === undefined) throw new UserError(`the project has no service ${service}`);
-  const workload = structuredClone(original) as Manifest & Required<Pick<Deployment, 'spec'>>;
-  const { template } = workload.spec;
-  const member = splitByService(template).find((one) => serviceOf(one) === labelValue(service));
-  const container = containersOf(template).find((one) => one.name === member?.spec?.containers[0]?.name)!;
+  const member = splitByService(asJob(original).spec?.template ?? {}).find(
+    (one) => serviceOf(one) === labelValue(service),
+  );
+  const edited = withVariable(manifests, original, { ...edit, container: member?.spec?.containers[0]?.name ?? '' });
+  if (edited === undefined) return manifests;
+  const { annotations = {} } = edited.workload.metadata;
+  const names = new Set([...(annotations[editedVariablesAnnotation]?.split(',') ?? []), name]);
+  annotations[editedVariablesAnnotation] = [...names].join();
+  return [...manifests.map((one) => (one === original ? edited.workload : one)), edited.secret];
+}
+
+/**
+ * A copy of the workload whose container has this value in a new Secret. Undefined if the variable has that value already.
+ * @throws UserError
+ */
+export function withVariable(
+  manifests: readonly Manifest[],
+  original: Manifest,
+  edit: Pick<VariableContent, 'name' | 'value' | 'salt'> & { readonly container: string },
+): { workload: Manifest; secret: Manifest } | undefined {
+  const { name, value } = edit;
+  const service = serviceOf(original);
+  const workload = structuredClone(original);
+  const template = asJob(workload).spec?.template as PodTemplateSpec;
+  const container = containersOf(template).find((one) => one.name === edit.container)!;
   const { env = [] } = container;
   if (env.some(({ valueFrom }) => valueFrom?.secretKeyRef === undefined))
     throw new UserError(
@@ -59,7 +87,7 @@ function editVariable(
   );
   const { [secretKeyOf(name)]: before, ...data } = earlier?.data ?? {};
   const after = value === null ? undefined : Buffer.from(value).toString('base64');
-  if (before === after) return manifests;
+  if (before === after) return undefined;
   if (after !== undefined) data[secretKeyOf(name)] = after;
 
   const salt = secrets.map(saltOf).find(Boolean) ?? edit.salt;
@@ -85,15 +113,13 @@ function editVariable(
     name: one,
     valueFrom: { secretKeyRef: { name: secret.metadata.name, key: secretKeyOf(one) } },
   }));
-  const edited = new Set([...(annotations[editedVariablesAnnotation]?.split(',') ?? []), name]);
   // With other digests, the next `up` sees that the service differs from its files.
   workload.metadata.annotations = {
     ...annotations,
     [digestAnnotation]: digestOf([annotations[digestAnnotation], digest]),
-    [editedVariablesAnnotation]: [...edited].join(),
   };
   Object.assign(template.metadata?.annotations ?? {}, {
-    [revisionAnnotation]: digestOf([plannedRevision(workload), digest]),
+    [revisionAnnotation]: digestOf([plannedRevision(asJob(workload)), digest]),
   });
-  return [...manifests.map((one) => (one === original ? workload : one)), secret];
+  return { workload, secret };
 }

@@ -18,7 +18,7 @@ import {
   serviceOf,
 } from '../state/project-objects';
 import { reportRetainedData } from '../state/retained-data';
-import { type ApiSession } from '../state/session';
+import { type ApiSession, isProductionCluster } from '../state/session';
 import { Convergence } from '../up/convergence';
 import { VolumeCopier } from '../up/copy-volumes';
 import { type FilesContent, type PlannedService } from '../up/files-content';
@@ -27,6 +27,7 @@ import { saltOf } from '../up/private-values';
 import { type UpRequest, withGuests } from '../up/up-flags';
 import { requireOwnWrites } from './record-release';
 import { type Rollout } from './rollout';
+import { requireStablePods } from './stable-pods';
 
 const ADDRESS_WAIT = { timeoutMs: 5000, intervalMs: 200 };
 
@@ -110,7 +111,9 @@ export async function openFilesRollout(
       ]);
     },
     async verify() {
-      if (goalOf(flags) !== 'started' && cluster.local === undefined) await requireOwnWrites(objects, workloads, pins);
+      if (goalOf(flags) === 'started' || !isProductionCluster(cluster)) return;
+      await requireOwnWrites(objects, workloads, pins);
+      await requireStablePods(session, workloads);
     },
     async verifyPorts(observer) {
       if (goalOf(flags) !== 'started') await checkLoadBalancers(session, content.objects, observer);

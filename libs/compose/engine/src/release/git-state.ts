@@ -2,21 +2,70 @@ import { execFile } from 'node:child_process';
 import { basename, dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { type GitState } from '#compose/releases';
+import { formatTime } from '#machinery';
+import { type GitHistory, SHORT_COMMIT_LENGTH } from '../up/files-content';
 
 const LIMIT_MS = 10_000;
 const MAX_SUBJECT_LENGTH = 200;
+const MAX_ANCESTORS = 2000;
+const MAX_REWRITTEN = 200;
+
+export interface Checkout {
+  readonly git: GitState;
+  readonly history: GitHistory;
+}
 
 /** Undefined if git is missing, or the directory is in no repository with a commit. A project needs neither. */
-export async function readGitState(directory: string): Promise<GitState | undefined> {
-  const [log, status] = await Promise.allSettled([
-    git(directory, 'log', '--max-count=1', '--no-show-signature', '--format=%H %s'),
+export async function readCheckout(directory: string): Promise<Checkout | undefined> {
+  const [log, status, shallow, reflog, place] = await Promise.allSettled([
+    listCommits(directory, `--max-count=${MAX_ANCESTORS}`, 'HEAD'),
     git(directory, 'status', '--porcelain'),
+    git(directory, 'rev-parse', '--is-shallow-repository'),
+    listBranchPositions(directory),
+    locateInRepository(directory),
   ]);
-  if (log.status === 'rejected') return undefined;
-  const [, commit = '', subject = ''] = /^(\w+) ?(.*)/.exec(log.value) ?? [];
+  const ancestors = log.status === 'fulfilled' ? log.value : [];
+  const [head] = ancestors;
+  if (head === undefined || place.status === 'rejected') return undefined;
+  const { commit, committedAt, subject } = head;
   // A list of changes that is too long or too slow to read does not show a clean tree.
   const isDirty = status.status === 'rejected' || status.value !== '';
-  return { commit, subject: [...subject].slice(0, MAX_SUBJECT_LENGTH).join(''), isDirty };
+  const isComplete = ancestors.length < MAX_ANCESTORS && shallow.status === 'fulfilled' && shallow.value === 'false\n';
+  // A detached HEAD has no branch, and so no earlier positions.
+  const rewritten = reflog.status === 'fulfilled' ? reflog.value.filter((one) => one.committedAt < committedAt) : [];
+  const commits = new Set([...ancestors, ...rewritten].map((one) => one.commit.slice(0, SHORT_COMMIT_LENGTH)));
+  return {
+    git: {
+      commit,
+      subject: [...subject].slice(0, MAX_SUBJECT_LENGTH).join(''),
+      isDirty,
+      committedAt,
+      repository: place.value.repository,
+    },
+    history: {
+      repository: place.value.repository,
+      commits: [...commits],
+      endsAt: isComplete ? undefined : ancestors.at(-1)?.committedAt,
+    },
+  };
+}
+
+/** The commits at which the present branch has been. Those that are no ancestors were replaced by an amend or a rebase. */
+async function listBranchPositions(directory: string): ReturnType<typeof listCommits> {
+  const branch = (await git(directory, 'symbolic-ref', 'HEAD')).trim();
+  return listCommits(directory, '--walk-reflogs', `--max-count=${MAX_REWRITTEN}`, branch);
+}
+
+async function listCommits(
+  directory: string,
+  ...selection: string[]
+): Promise<Required<Pick<GitState, 'commit' | 'committedAt' | 'subject'>>[]> {
+  const log = await git(directory, 'log', '--no-show-signature', '--format=%H %ct %s', ...selection, '--');
+  return [...log.matchAll(/^(\w+) (\d+) (.*)/gm)].map(([, commit = '', seconds, subject = '']) => ({
+    commit,
+    committedAt: formatTime(Number(seconds) * 1000),
+    subject,
+  }));
 }
 
 /**
@@ -25,18 +74,24 @@ export async function readGitState(directory: string): Promise<GitState | undefi
  */
 export async function nameInRepository(file: string): Promise<string> {
   if (file === '-') return file;
+  const [place] = await Promise.allSettled([locateInRepository(dirname(file))]);
+  return place.status === 'rejected' ? file : `${place.value.repository}:${place.value.prefix}${basename(file)}`;
+}
+
+/** Rejects outside a repository. */
+async function locateInRepository(directory: string): Promise<{ repository: string; prefix: string }> {
   const [place, remote] = await Promise.allSettled([
-    git(dirname(file), 'rev-parse', '--show-toplevel', '--show-prefix'),
-    git(dirname(file), 'config', '--get', 'remote.origin.url'),
+    git(directory, 'rev-parse', '--show-toplevel', '--show-prefix'),
+    git(directory, 'config', '--get', 'remote.origin.url'),
   ]);
-  if (place.status === 'rejected') return file;
+  if (place.status === 'rejected') throw place.reason;
   const [root = '', prefix = ''] = place.value.split('\n');
   // Only the last part of the URL is the same over SSH and HTTPS, with a token, and in a fork.
   const location = remote.status === 'fulfilled' ? remote.value.trim() : root;
-  const repository = location.replace(/[/\\]?(\.git)?[/\\]?$/, '').replace(/^.*[/\\:]/, '');
-  return `${repository}:${prefix}${basename(file)}`;
+  return { repository: location.replace(/[/\\]?(\.git)?[/\\]?$/, '').replace(/^.*[/\\:]/, ''), prefix };
 }
 
 async function git(cwd: string, ...words: string[]): Promise<string> {
-  return (await promisify(execFile)('git', ['--no-optional-locks', ...words], { cwd, timeout: LIMIT_MS })).stdout;
+  const options = { cwd, timeout: LIMIT_MS, maxBuffer: 16 << 20 };
+  return (await promisify(execFile)('git', ['--no-optional-locks', ...words], options)).stdout;
 }

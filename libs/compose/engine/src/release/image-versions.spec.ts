@@ -249,7 +249,8 @@ describe('rollback', () => {
     await back();
     await up('b', { build: false });
     expect(versions()).toEqual(['a', 'a', 'a']);
-    await up('b');
+    await expect(up('b')).rejects.toThrow('would bring back its image in migrate, web, worker');
+    await up('b', { accept: ['undo-rollback:3'] });
     expect(versions()).toEqual(['b', 'b', 'b']);
   });
 

@@ -73,7 +73,7 @@ describe('a project that an older version has deployed', () => {
     for (const { workload } of withRevisions(services, new Map())) await objects.apply(workload);
   });
 
-  it('keeps its containers, with warnings', async () => {
+  it('keeps its containers, with notes', async () => {
     expect(await shop.replacedBy(() => shop.up(file(keys)))).toEqual([]);
     expect(shop.lines.join('\n')).toMatch(/data stays on the node.*to move it[^]*viewers can read its variables/);
   });
@@ -85,7 +85,7 @@ describe('a project that an older version has deployed', () => {
     const before = templateOf(shop).spec?.volumes;
     expect(before?.[0]).toHaveProperty('hostPath');
     await change();
-    await shop.up(file(keys));
+    await shop.up(file(keys), { accept: ['downgrade:db'] });
     expect(templateOf(shop).spec?.volumes).toEqual(before);
     expect(passwordsOf(shop)).toEqual(['sesame']);
   });

@@ -11,6 +11,7 @@ import { contradictsPins } from '../state/revisions';
 import { type LiveWorkload, serviceStateOf } from '../state/service-state';
 import { describeLimits } from '../state/target';
 import { formatImages } from '../up/describe-changes';
+import { readSecretHistory } from './secret-history';
 
 const KEPT_RELEASES = 10;
 /** So that a series of failures leaves a release to return to. */
@@ -45,7 +46,8 @@ export async function addRecord(
     images: formatServiceImages(workloads),
     digest: snapshot.digest,
   };
-  await createRecord(objects, record, { manifests, dependencies });
+  const earlierSecrets = await readSecretHistory(objects, earlier);
+  await createRecord(objects, record, { manifests, dependencies, earlierSecrets });
   await pruneRecords(objects, [...earlier, record]);
   return record;
 }

@@ -6,7 +6,14 @@ import { selectChangedJobs, type Snapshot, takeSnapshot } from '../control/snaps
 import { isRunningJob, stopWorkload, withdrawJob } from '../control/workload-control';
 import { afterServiceFailure, ServiceFailure } from '../state/observer';
 import { hasPods, type LiveObject, serviceOf } from '../state/project-objects';
-import { listRecords, markReturn, readRecord, type RecordContent, type ReleaseRecord } from '../state/records';
+import {
+  gitStateOf,
+  listRecords,
+  markReturn,
+  readRecord,
+  type RecordContent,
+  type ReleaseRecord,
+} from '../state/records';
 import { hasStamp } from '../state/revisions';
 import { type LiveWorkload, serviceStateOf } from '../state/service-state';
 import { type ApiSession } from '../state/session';
@@ -161,13 +168,12 @@ export class ReleaseRecovery {
   private async recordPartialReturn(target: ReleaseRecord, snapshot: Snapshot): Promise<ReleaseRecord> {
     const { objects } = this.session;
     const [records, { dependencies }] = await Promise.all([listRecords(objects), readRecord(objects, target)]);
-    const { commit, subject = '', isDirty = false } = target;
     const record = await addRecord(objects, records, await this.recorder.complete(snapshot, records), {
       id: `${this.job.id}-return`,
       status: 'deployed',
       author: this.job.author,
       command: `return to ${target.number}`,
-      ...(commit !== undefined && { commit, subject, isDirty }),
+      ...gitStateOf(target),
       dependencies,
     });
     return record ?? target;

@@ -5,7 +5,7 @@ import { errorMessage } from '#machinery';
 import { hasData, type Snapshot } from '../control/snapshot';
 import { isWithdrawn } from '../control/workload-control';
 import { serviceOf } from '../state/project-objects';
-import { readRecord, type RecordContent, type ReleaseRecord } from '../state/records';
+import { gitStateOf, readRecord, type RecordContent, type ReleaseRecord } from '../state/records';
 import { type ApiSession } from '../state/session';
 import { type Content } from './content';
 import { type Journal } from './journal';
@@ -36,7 +36,7 @@ export class ReleaseRecorder {
   async record(records: readonly ReleaseRecord[], snapshot: Snapshot, status: ReleaseRecord['status']) {
     const { id, author, spec } = this.job;
     const { objects, reporter } = this.session;
-    const git = spec.git && { commit: spec.git.commit, subject: spec.git.subject, isDirty: spec.git.isDirty };
+    const git = gitStateOf(spec.git);
     const record = await this.noteOnFailure('cannot record the release, so no rollback can return to it', async () => {
       const dependencies = await this.findDependencies(records);
       return addRecord(objects, records, await this.complete(snapshot, records), {

@@ -13,7 +13,7 @@ const server = (image: string, keys = {}) => ({ image, restart: 'always', ...key
 const version = (number: number, others = {}) => ({
   services: {
     db: server('db:1'),
-    web: server(`web:${number}`, { environment: { KEY: `sesame${number}` } }),
+    web: server(`web:${number}`, { environment: { LEVEL: `sesame${number}` } }),
     ...others,
   },
 });
@@ -46,14 +46,15 @@ it('restores images and variables, replaces only what differs, and lets up conti
   for (const number of [1, 2, 3, 4]) await shop.up(version(number));
   expect(await shop.replacedBy(() => back({ release: 1, dryRun: true }))).toEqual([]);
   expect(shop.lines.join('\n')).toContain(
-    '\n  web is replaced with web:1 instead of web:4, and is unavailable meanwhile\n    changed variable: KEY\n',
+    '\n  web is replaced with web:1 instead of web:4, and is unavailable meanwhile\n    changed variable: LEVEL\n',
   );
   expect(await shop.replacedBy(() => back({ release: 1 }))).toEqual(['web']);
   const secret = container('web').env![0]!.valueFrom!.secretKeyRef!.name;
-  expect(shop.api.get(resources.secrets, `shop/${secret}`)?.data).toEqual({ KEY: btoa('sesame1') });
+  expect(shop.api.get(resources.secrets, `shop/${secret}`)?.data).toEqual({ LEVEL: btoa('sesame1') });
   expect(await shop.replacedBy(() => back({ release: 1 }))).toEqual([]);
   expect(await shop.replacedBy(() => shop.up(version(1)))).toEqual([]);
-  expect(await shop.replacedBy(() => shop.up(version(4)))).toEqual(['web']);
+  await expect(shop.up(version(4))).rejects.toThrow('ann has rolled back release 4');
+  expect(await shop.replacedBy(() => shop.up(version(4), { accept: ['undo-rollback:5'] }))).toEqual(['web']);
   expect((await history()).slice(4)).toEqual(['5 deployed rollback 1', '6 deployed up']);
 });
 
@@ -157,21 +158,15 @@ describe('a service that has run another image on its volume', () => {
   const afterDb = (image: string) => ({ web: server(image, { depends_on: ['db'] }) });
   beforeEach(() => shop.up(withData('db:1', afterDb('web:1'))));
 
-  it('is named in the plan of a rollback', async () => {
+  it.each<[string, (accept?: string[]) => Promise<unknown>]>([
+    ['rollback', (accept) => back({ release: 1, yes: true, accept })],
+    ['up', (accept) => shop.up(withData('db:1', afterDb('web:1')), { yes: true, accept })],
+  ])('returns to the earlier image in %s only if that risk is accepted', async (_, command) => {
     await shop.up(withData('db:2', afterDb('web:1')));
-    await back({ release: 1, jobs: false });
-    expect(shop.lines.join('\n')).toContain('may not be able to read the data that db has written');
+    await expect(command()).rejects.toThrow('--accept downgrade:db');
+    expect(container('db').image).toBe('db:2');
+    await command(['downgrade:db']);
     expect(container('db').image).toBe('db:1');
-  });
-
-  it('is warned of by an up that takes it back to the earlier image, and not by the upgrade', async () => {
-    const warnings = () => shop.lines.filter((line) => line.includes('may not be able to read'));
-    await shop.up(withData('db:2', afterDb('web:1')));
-    expect(warnings()).toEqual([]);
-    await shop.up(withData('db:1', afterDb('web:1')));
-    expect(warnings()).toEqual([expect.stringContaining('db returns to its image of release 1')]);
-    await shop.up(withData('db:2', afterDb('web:1')));
-    expect(warnings()).toEqual([]);
   });
 });
 
@@ -197,8 +192,8 @@ it("keeps the claim for an image's VOLUME if the next image cannot be read", asy
   shop.api.edit(resources.deployments, 'shop/db', ({ metadata }) => {
     metadata!.annotations!['compose.nestor.dev/image-facts'] = JSON.stringify({ 'db:1': { volumes: ['/data'] } });
   });
-  await shop.up({ services: { db: server('db:2') } });
-  expect(shop.lines.join()).toContain('cannot read the image db:2');
+  await expect(shop.up({ services: { db: server('db:2') } })).rejects.toThrow('the image db:2 cannot be read');
+  await shop.up({ services: { db: server('db:2') } }, { accept: ['unread-image:db'] });
   expect(container('db')).toMatchObject({ image: 'db:2', volumeMounts: [{ mountPath: '/data' }] });
 });
 
@@ -209,16 +204,17 @@ it('leaves a failed service whose failure_action is pause', async () => {
   expect(container('web').image).toBe('missing');
 });
 
-it('changes one variable as a release, and says when up undoes that', async () => {
+it('changes one variable as a release, which up undoes only if that risk is accepted', async () => {
   await shop.up(version(1));
-  const change = () => setVariable(shop.session(), { service: 'web', name: 'KEY', value: 'other', waitTimeout: 60 });
+  const change = () => setVariable(shop.session(), { service: 'web', name: 'LEVEL', value: 'other', waitTimeout: 60 });
   expect(await shop.replacedBy(change)).toEqual(['web']);
   const secret = container('web').env![0]!.valueFrom!.secretKeyRef!.name;
-  expect(shop.api.get(resources.secrets, `shop/${secret}`)?.data).toEqual({ KEY: btoa('other') });
+  expect(shop.api.get(resources.secrets, `shop/${secret}`)?.data).toEqual({ LEVEL: btoa('other') });
   expect(await shop.replacedBy(change)).toEqual([]);
-  expect(await shop.replacedBy(() => shop.up(version(1)))).toEqual(['web']);
-  expect(shop.lines.join('\n')).toContain('this undoes the change of KEY');
-  expect(await history()).toEqual(['1 deployed up', '2 deployed set web KEY', '3 deployed up']);
+  await expect(shop.up(version(1))).rejects.toThrow('--accept undo-variable:web.LEVEL');
+  expect(await shop.replacedBy(() => shop.up(version(1), { accept: ['undo-variable:web.LEVEL'] }))).toEqual(['web']);
+  expect(shop.lines.join('\n')).toContain('this undoes the change of LEVEL');
+  expect(await history()).toEqual(['1 deployed up', '2 deployed set web LEVEL', '3 deployed up']);
 });
 
 it('returns to the newest release after an up that was interrupted', async () => {

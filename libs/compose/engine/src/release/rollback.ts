@@ -1,18 +1,19 @@
 import { isFinished } from '#compose/releases';
 import { listPins } from '#images/pins';
 import { UserError } from '#machinery';
-import { type PlanFlags, runPlan } from '#plans';
+import { nameRisk, type PlanFlags, runPlan } from '#plans';
 import { servicesIn } from '../control/removal';
 import { takeSnapshot } from '../control/snapshot';
 import { isWorkload, serviceOf } from '../state/project-objects';
-import { listRecords, readRecord, type ReleaseRecord } from '../state/records';
+import { gitStateOf, listRecords, readRecord, type ReleaseRecord } from '../state/records';
 import { findReleaseObjects, listReleaseObjects, type LiveRelease } from '../state/release-objects';
 import { type LiveWorkload } from '../state/service-state';
 import { planDialog, type Session } from '../state/session';
 import { formatChanges } from '../up/describe-changes';
 import { type ReleaseFlags } from './content';
-import { selectChangedDataOwners } from './data-owners';
+import { withLiveSecrets } from './keep-secrets';
 import { formatServiceImages } from './record-release';
+import { findRollbackRisks } from './release-risks';
 import { RestoreRollout } from './restore-rollout';
 import { ReleaseFailure, submitRelease } from './submit-release';
 
@@ -21,6 +22,8 @@ export interface RollbackOptions extends PlanFlags, ReleaseFlags {
   readonly release?: number;
   /** False: Jobs stay as they are. */
   readonly jobs?: boolean;
+  /** Passwords and keys keep their present values. */
+  readonly keepSecrets?: boolean;
 }
 
 /** Reports its plan, and returns the whole project to a release, as a new release. Needs no file, writes no claim, and can be repeated. */
@@ -28,26 +31,22 @@ export function rollback(session: Session, options: RollbackOptions): Promise<vo
   const { objects, reporter } = session;
   return runPlan(planDialog(session), options, {
     collect: () => collectRollback(session, options),
-    plan: ({ record, changes, dataOwners, liveDigest }) => ({
+    plan: ({ record, changes, risks, liveDigest }) => ({
       kind: 'compose-rollback',
       lines: [
         `Rollback of ${objects.project} to release ${record.number} of ${record.time}:`,
         ...formatChanges(changes).map((line) => `  ${line}`),
         'Volumes keep their data, so migrations of a database are not undone.',
-        ...dataOwners.map(
-          (one) =>
-            `The image of that release may not be able to read the data that ${serviceOf(one)} has written since.`,
-        ),
       ].map((line) => reporter.escape(line)),
+      risks,
       reliesOn: { from: liveDigest, to: record.digest },
-      question: dataOwners.length > 0 ? 'Roll back?' : undefined,
     }),
     apply: (_, facts) => submitRollback(session, options, facts),
   });
 }
 
 async function collectRollback(session: Session, options: RollbackOptions) {
-  const { objects, reporter } = session;
+  const { objects } = session;
   const [records, now, releases] = await Promise.all([
     listRecords(objects),
     takeSnapshot(objects),
@@ -62,13 +61,22 @@ async function collectRollback(session: Session, options: RollbackOptions) {
     throw new UserError(
       `${objects.project} has no release ${wanted ?? 'to return to'} in the namespace ${objects.namespace}; see nestor compose releases`,
     );
-  const content = await readRecord(objects, record);
+  const { manifests, dependencies } = await readRecord(objects, record);
+  const content = {
+    manifests: options.keepSecrets === true ? withLiveSecrets(manifests, now) : manifests,
+    dependencies,
+  };
   const rollout = new RestoreRollout(session, content, now, { jobs: options.jobs !== false });
   await rollout.checkContent(`release ${record.number}`);
   await rollout.checkAdmission();
-  if (record.status === 'failed') reporter.note(undefined, `release ${record.number} failed when it was made`);
-  const dataOwners = selectChangedDataOwners(now, content.manifests);
-  return { record, content, releases, dataOwners, changes: rollout.describe(), liveDigest: now.digest };
+  const risks = [...findRollbackRisks(content, now), ...rollout.listRisks(`release ${record.number}`)];
+  if (record.status === 'failed')
+    risks.push({
+      name: nameRisk('failed-release', String(record.number)),
+      harm: `release ${record.number} failed when it was made`,
+      safeWay: 'Choose a release that nestor compose releases lists as deployed',
+    });
+  return { record, content, releases, risks, changes: rollout.describe(), liveDigest: now.digest };
 }
 
 /** After a failed `up`, this is the release that it has returned to, so a script that rolls back after a failure goes back no further. */
@@ -96,19 +104,23 @@ async function submitRollback(
   options: RollbackOptions,
   facts: Awaited<ReturnType<typeof collectRollback>>,
 ): Promise<void> {
-  const { record, content, releases, changes } = facts;
+  const { record, content, releases, changes, risks } = facts;
+  const accept = [...(options.accept ?? []), ...risks.map(({ name }) => name)];
   const { waitTimeout, rollback: returns, snapshot, replace, jobs = true } = options;
   const workloads: LiveWorkload[] = content.manifests.filter((one) => isWorkload(one) && servicesIn(one).length > 0);
   const command = `rollback ${record.number}`;
-  const { commit, subject = '', isDirty = false } = record;
   try {
     await submitRelease(session, {
-      content: { type: 'restore', ...content, flags: { waitTimeout, rollback: returns, snapshot, replace, jobs } },
+      content: {
+        type: 'restore',
+        ...content,
+        flags: { waitTimeout, rollback: returns, snapshot, replace, jobs, accept },
+      },
       releases,
       command,
-      git: commit === undefined ? undefined : { commit, subject, isDirty },
+      git: gitStateOf(record),
       images: formatServiceImages(workloads),
-      fingerprint: `${record.number}-${record.digest}-${jobs}`,
+      fingerprint: `${record.number}-${record.digest}-${jobs}${options.keepSecrets === true ? '-secrets' : ''}`,
       pins: workloads.flatMap(({ spec }) => listPins(spec?.template)),
     });
   } catch (error) {

@@ -3,9 +3,9 @@ import { start, stop } from '../control/lifecycle';
 import { Shop } from '../engine.fixture';
 import { rollback } from './rollback';
 
-const nightly = (KEY: string, schedule = '0 3 * * *') => ({
+const nightly = (LEVEL: string, schedule = '0 3 * * *') => ({
   image: 'report:1',
-  environment: { KEY },
+  environment: { LEVEL },
   'x-nestor': { schedule },
 });
 const project = (report?: object, image = 'web:1') => ({
@@ -20,7 +20,7 @@ beforeEach(() => {
 function readSchedule() {
   const { spec } = shop.api.get(resources.cronJobs, 'shop/report')!;
   const source = spec.jobTemplate.spec!.template.spec!.containers[0]!.env![0]!.valueFrom!.secretKeyRef!.name;
-  return [spec.schedule, atob(shop.api.get(resources.secrets, `shop/${source}`)!.data!['KEY']!)];
+  return [spec.schedule, atob(shop.api.get(resources.secrets, `shop/${source}`)!.data!['LEVEL']!)];
 }
 
 it('makes a CronJob with private variables, and does not run it', async () => {
@@ -38,7 +38,7 @@ it('changes a schedule only with a release that works, and rolls it back', async
   expect(readSchedule()).toEqual(['0 3 * * *', 'first']);
   await shop.up(project(nightly('second', '0 4 * * *')));
   expect(shop.lines.join('\n')).toContain(
-    'report runs with report:1 on the schedule 0 4 * * *\n    changed variable: KEY',
+    'report runs with report:1 on the schedule 0 4 * * *\n    changed variable: LEVEL',
   );
   await shop.up(project(nightly('third')));
   await rollback(shop.session(), { release: 1, waitTimeout: 60 });

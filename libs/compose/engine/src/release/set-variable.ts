@@ -13,7 +13,7 @@ import { submitRelease } from './submit-release';
 export type SetVariableOptions = PlanFlags &
   Pick<VariableContent, 'service' | 'name' | 'value'> & { readonly waitTimeout: number };
 
-/** Changes or removes one variable of a deployed service, as a new release. The files stay as they are, so the next `up` undoes it. */
+/** Changes or removes one variable of a deployed service, as a new release. The files stay as they are, so the next `up` has the risk of undoing it. */
 export function setVariable(session: Session, options: SetVariableOptions): Promise<void> {
   const { objects, reporter } = session;
   const { service, name, value, waitTimeout } = options;
@@ -46,7 +46,7 @@ export function setVariable(session: Session, options: SetVariableOptions): Prom
       kind: 'compose-set-variable',
       lines: [
         ...formatChanges(changes),
-        `The Compose files do not change. Change ${name} there too, or the next nestor compose up undoes this.`,
+        `The Compose files do not change. Change ${name} there too, because nestor compose up refuses to undo this unasked.`,
       ].map((line) => reporter.escape(line)),
       reliesOn: liveDigest,
     }),

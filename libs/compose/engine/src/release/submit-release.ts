@@ -133,7 +133,7 @@ async function findRepeated(
 }
 
 /** Empty if the cluster does not tell. */
-async function readUsername({ client }: ProjectObjects): Promise<string> {
+export async function readUsername({ client }: ProjectObjects): Promise<string> {
   const review = await ignoring(client.create(resources.selfSubjectReviews, {}), 'NotFound', 'Forbidden');
   return review?.status?.userInfo?.username ?? '';
 }

@@ -86,11 +86,10 @@ it('refuses a domain that a service of another file has, unless it removes that 
 it.each([
   ['another name', { postgres: db }],
   ['a named volume in its place', { db: { ...db, volumes: ['data:/cache'] } }],
-])('warns that a service leaves its anonymous volume when it gets %s', async (_, services) => {
-  await shop.up(file(services));
-  expect(shop.lines.filter((line) => line.includes('stays in the claim'))).toEqual([
-    expect.stringContaining('db:/cache'),
-  ]);
+])('refuses to start a service without its anonymous volume when it gets %s', async (_, services) => {
+  await expect(shop.up(file(services))).rejects.toThrow(
+    /db:\/cache is no longer mounted[^]*--accept unmount:db-cache-/,
+  );
 });
 
 it('replaces the containers into which watch has synced files, once', async () => {
@@ -121,17 +120,35 @@ it('takes a claim that was undeleted, and no other claim that is not its own', a
   expect(await shop.list('PersistentVolumeClaim')).toContain('persistentvolumeclaim/undeleted');
 });
 
-it('warns of a new version that has restarted, although it runs at the end', async () => {
-  const list = shop.api.client.list.bind(shop.api.client);
-  jest.spyOn(shop.api.client, 'list').mockImplementation((resource, options) => {
-    for (const { metadata } of shop.api.list(resources.pods))
-      shop.api.edit(resources.pods, `shop/${metadata!.name}`, ({ status }) => {
-        Object.assign(status!.containerStatuses![0]!, { restartCount: 1 });
-      });
-    return list(resource, options);
+describe('a new version that has restarted, although it runs at the end', () => {
+  /** @param startedAt when its present container has started */
+  function restartNewVersion(startedAt: () => number): void {
+    const list = shop.api.client.list.bind(shop.api.client);
+    jest.spyOn(shop.api.client, 'list').mockImplementation((resource, options) => {
+      for (const { metadata, spec } of shop.api.list(resources.pods))
+        if (spec!.containers[0]!.image === 'web:2')
+          shop.api.edit(resources.pods, `shop/${metadata!.name}`, ({ status }) => {
+            const state = { running: { startedAt: new Date(startedAt()).toISOString() } };
+            Object.assign(status!.containerStatuses![0]!, { restartCount: 1, state });
+          });
+      return list(resource, options);
+    });
+  }
+
+  it('fails the release if it keeps exiting', async () => {
+    const { clock } = shop.session().objects;
+    restartNewVersion(() => clock.now() - 6000);
+    await expect(shop.up(file({ web: { ...web, image: 'web:2' }, db }))).rejects.toThrow(
+      /service web keeps exiting[^]*Release 1 serves now/,
+    );
   });
-  await shop.up(file({ web: { ...web, image: 'web:2' }, db }));
-  expect(shop.lines.filter((line) => line.includes('has exited'))).toEqual([expect.stringContaining('Note: web')]);
+
+  it('is deployed once it has stayed up', async () => {
+    const startedAt = shop.session().objects.clock.now();
+    restartNewVersion(() => startedAt);
+    const { release } = await shop.up(file({ web: { ...web, image: 'web:2' }, db }));
+    expect(release).toMatchObject({ phase: 'Deployed' });
+  });
 });
 
 it('repairs the selector of a Service that somebody has edited', async () => {

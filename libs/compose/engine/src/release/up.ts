@@ -1,12 +1,12 @@
-import { resources, type Service } from '#api';
+import { type Service } from '#api';
 import { digestOf, objectId, type Project, type ServicePlan } from '#compose';
-import { describeRelease, findCurrent, isFinished } from '#compose/releases';
+import { findCurrent, type GitState, isFinished } from '#compose/releases';
 import { type Pins } from '#images/pins';
-import { UserError } from '#machinery';
+import { type Risk } from '#plans';
 import { findPortChanges, hostsOf, selectBlocking } from '../control/handover';
 import { listAwaited } from '../control/lifecycle';
 import { hasData } from '../control/snapshot';
-import { canRoll, isRunningJob } from '../control/workload-control';
+import { canRoll } from '../control/workload-control';
 import { isNewCopy, seedCopy } from '../copies/seed-copy';
 import { checkSites, type Site } from '../sites/check-sites';
 import { type SiteNetwork } from '../sites/site-network';
@@ -14,23 +14,22 @@ import { whileHoldingVersions } from '../state/held-versions';
 import { addDigests } from '../state/image-facts';
 import { hasLocalhostName, waitForListener } from '../state/localhost';
 import { Observer } from '../state/observer';
-import { type LivePod, podStateOf } from '../state/pod-state';
 import { isClaim, isCurrent, isScheduled, isWorkload, serviceOf } from '../state/project-objects';
 import { listRecords, type ReleaseRecord } from '../state/records';
-import { listUnfinishedReleases } from '../state/release-objects';
 import { listReplicas, type Replica } from '../state/replica-list';
 import { serviceStateOf } from '../state/service-state';
-import { identifyProject, type Session } from '../state/session';
+import { identifyProject, isProductionCluster, type Session } from '../state/session';
 import { describeChanges, formatChanges, type ReleasePlan } from '../up/describe-changes';
 import { findGone } from '../up/gone-objects';
-import { type PreparedUp, prepareUp } from '../up/prepare-up';
+import { type Draft, type PreparedUp, prepareUp } from '../up/prepare-up';
+import { RiskGate } from '../up/risk-gate';
 import { type UpRequest, withGuests } from '../up/up-flags';
-import { selectChangedDataOwners } from './data-owners';
 import { openFilesRollout } from './files-rollout';
-import { readGitState } from './git-state';
+import { readCheckout } from './git-state';
 import { formatServiceImages } from './record-release';
+import { findFilesRisks, findUpRisks, type ProjectState } from './release-risks';
 import { runRollout } from './rollout';
-import { type ReleaseOutcome, submitRelease } from './submit-release';
+import { readUsername, type ReleaseOutcome, submitRelease } from './submit-release';
 
 /** The longest wait for certificates, also while their orders make progress. */
 const CERTIFICATES_MS = 180_000;
@@ -40,13 +39,17 @@ export interface UpSummary {
   /** The name of the copy. Absent for an original. */
   readonly copy?: string;
   readonly namespace: string;
-  /** Absent on a cluster on this machine. */
+  /** Absent on the cluster of `nestor up`. */
   readonly release?: ReleaseOutcome;
   readonly plan: ReleasePlan;
   readonly replicas: readonly Replica[];
   readonly domains: readonly string[];
   /** Absent if the domains were not checked. */
   readonly sites?: readonly Site[];
+}
+
+export interface ReleasePreview extends ReleasePlan {
+  readonly risks: readonly Risk[];
 }
 
 /**
@@ -59,21 +62,10 @@ export async function up(
   request: UpRequest,
   network?: SiteNetwork,
 ): Promise<UpSummary> {
-  const { cluster, objects } = session;
-  const isRemote = cluster.local === undefined;
-  const [prepared, records, git] = await Promise.all([
-    prepareUp(session, project, request),
-    isRemote ? listRecords(objects) : [],
-    isRemote ? readGitState(project.directory) : undefined,
-  ]);
+  const confirmed = await prepareAndConfirm(session, project, request);
+  const { prepared } = confirmed;
   const plan = describeUp(session, prepared);
-  reportDowngrades(session, prepared, records);
-  reportEndedMigrations(session, prepared);
-  await prepareCopy(session, project, request, prepared);
-  let release: ReleaseOutcome | undefined;
-  if (!isRemote) await rollOutWithoutRelease(session, prepared);
-  else if (isAtRest(session, prepared, records)) release = reportUnchanged(session, prepared);
-  else release = await submitUp(session, prepared, plan, git);
+  const release = await deploy(session, project, request, confirmed);
   if (prepared.content.objects.some(hasLocalhostName)) await waitForListener(session);
   const waitsForCertificates = request.detach !== true || request.wait === true;
   const [replicas, sites] = await Promise.all([
@@ -85,33 +77,26 @@ export async function up(
         isAfterChange: release?.phase !== 'Unchanged',
         limitMs: waitsForCertificates ? Math.min(CERTIFICATES_MS, request.waitTimeout * 1000) : 0,
       }),
-    release?.phase === 'Deployed' ? reportRestarts(session, plan) : undefined,
   ]);
   const domains = hostsOf(prepared.content.objects);
   return { ...identifyProject(session), release, plan, replicas, domains, sites };
 }
 
 /** What `up` would do, with the images that are deployed. It builds nothing. */
-export async function previewUp(session: Session, project: Project, request: UpRequest): Promise<ReleasePlan> {
-  const [prepared, records] = await Promise.all([
-    prepareUp(session, project, { ...request, dryRun: true }),
-    listRecords(session.objects),
-  ]);
-  reportDowngrades(session, prepared, records);
-  reportEndedMigrations(session, prepared);
-  return describeUp(session, prepared);
+export async function previewUp(session: Session, project: Project, request: UpRequest): Promise<ReleasePreview> {
+  const { prepared, risks } = await prepareAndConfirm(session, project, { ...request, dryRun: true });
+  return { ...describeUp(session, prepared), risks };
 }
 
-/** `up` until the services have started, for the commands that stay attached. It records no release. */
+/** `up` until the services have started, for the commands that stay attached. */
 export async function startProject(
   session: Session,
   project: Project,
   request: UpRequest,
 ): Promise<{ services: readonly ServicePlan[]; pins: Pins; observer: Observer }> {
-  const prepared = await prepareUp(session, project, request);
-  await prepareCopy(session, project, request, prepared);
-  await rollOutWithoutRelease(session, prepared);
-  const { content, plan } = prepared;
+  const confirmed = await prepareAndConfirm(session, project, request);
+  await deploy(session, project, request, confirmed);
+  const { content, plan } = confirmed.prepared;
   const services = plan.services.map((service) => {
     const isPulled = request.pull === 'always' && service.name === request.oneOff;
     const images = isPulled ? undefined : content.services.find(({ name }) => name === service.name)?.images;
@@ -120,6 +105,67 @@ export async function startProject(
     return { ...service, workload };
   });
   return { services, pins: new Map(content.pins), observer: new Observer(session, request.waitTimeout * 1000) };
+}
+
+interface ConfirmedUp {
+  readonly prepared: PreparedUp;
+  readonly records: readonly ReleaseRecord[];
+  readonly git: GitState | undefined;
+  readonly risks: readonly Risk[];
+}
+
+/** Changes no service. Unless it is a dry run, it rejects with `RisksNotAcceptedError` if the user does not accept each risk. */
+async function prepareAndConfirm(session: Session, project: Project, request: UpRequest): Promise<ConfirmedUp> {
+  const { objects } = session;
+  const gate = new RiskGate(session, request);
+  const isRelease = makesRelease(session, request);
+  const reading = Promise.all([
+    isRelease ? listRecords(objects) : [],
+    isRelease ? readCheckout(project.directory) : undefined,
+  ]);
+  const readState = async ({ existing, pods, releases }: Draft | PreparedUp): Promise<ProjectState> => {
+    const [records] = await reading;
+    return { owned: existing, pods, releases, records, readAuthor: () => readUsername(objects) };
+  };
+  const checkDraft = async (draft: Draft): Promise<void> => {
+    const [, checkout] = await reading;
+    const undone = isRelease
+      ? await findFilesRisks(objects, { ...draft, history: checkout?.history }, await readState(draft))
+      : [];
+    await gate.pass([...undone, ...draft.risks]);
+  };
+  const [prepared, [records, checkout]] = await Promise.all([
+    prepareUp(session, project, request, checkDraft),
+    reading,
+  ]);
+  const content = { ...prepared.content, history: checkout?.history };
+  const changesServices = isRelease && !isAtRest(session, prepared, records);
+  const undone = changesServices ? await findUpRisks(objects, content, await readState(prepared)) : [];
+  await gate.pass([...undone, ...prepared.risks]);
+  const flags = { ...content.flags, accept: gate.accepted };
+  return { prepared: { ...prepared, content: { ...content, flags } }, records, git: checkout?.git, risks: gate.found };
+}
+
+/** `run` changes nothing that is deployed, and so need not wait for its turn. */
+function makesRelease({ cluster }: Session, { oneOff }: UpRequest): boolean {
+  return isProductionCluster(cluster) && oneOff === undefined;
+}
+
+async function deploy(
+  session: Session,
+  project: Project,
+  request: UpRequest,
+  { prepared, records, git }: ConfirmedUp,
+): Promise<ReleaseOutcome | undefined> {
+  if (makesRelease(session, request))
+    return isAtRest(session, prepared, records) ? reportUnchanged(session, prepared) : submitUp(session, prepared, git);
+  await prepareCopy(session, project, request, prepared);
+  const { content, existing } = prepared;
+  const rollout = await openFilesRollout(session, content, existing);
+  await holdVersions(session, prepared, () =>
+    runRollout(session, rollout, { waitMs: content.flags.waitTimeout * 1000 }),
+  );
+  return undefined;
 }
 
 /** It comes after the builds, so that a failed build costs the original no pause. */
@@ -139,18 +185,6 @@ async function prepareCopy(
     await seedCopy(session, cluster.local.copies, copy, { project, externals: plan.externals, emptyVolumes });
 }
 
-async function rollOutWithoutRelease(session: Session, prepared: PreparedUp): Promise<void> {
-  const { content, existing } = prepared;
-  const mayMeetRelease = session.cluster.local?.isServer !== false && content.flags.oneOff === undefined;
-  const [running] = mayMeetRelease ? await listUnfinishedReleases(session.objects) : [];
-  if (running !== undefined)
-    throw new UserError(`${describeRelease(running)} is under way; wait for it, or end it with nestor compose cancel`);
-  const rollout = await openFilesRollout(session, content, existing);
-  await holdVersions(session, prepared, () =>
-    runRollout(session, rollout, { waitMs: content.flags.waitTimeout * 1000 }),
-  );
-}
-
 function holdVersions(session: Session, { content, existing }: PreparedUp, work: () => Promise<void>): Promise<void> {
   const { services } = content;
   const hasToWait =
@@ -158,12 +192,8 @@ function holdVersions(session: Session, { content, existing }: PreparedUp, work:
   return whileHoldingVersions(session, new Map(hasToWait ? content.pins : []), existing, work);
 }
 
-function submitUp(
-  session: Session,
-  prepared: PreparedUp,
-  plan: ReleasePlan,
-  git: Awaited<ReturnType<typeof readGitState>>,
-) {
+function submitUp(session: Session, prepared: PreparedUp, git: GitState | undefined): Promise<ReleaseOutcome> {
+  const plan = describeUp(session, prepared);
   const { content, convergence, releases } = prepared;
   const changes = formatChanges({ ...plan, services: plan.services.filter(({ action }) => action !== 'keep') });
   const workloads = content.services.map((service) => convergence.preview(service));
@@ -180,7 +210,7 @@ function submitUp(
     git,
     images,
     command: ['up', ...content.flags.named].join(' '),
-    fingerprint: digestOf([wanted, images, { ...content.flags, replace: undefined }]),
+    fingerprint: digestOf([wanted, images, { ...content.flags, replace: undefined, accept: undefined }]),
     pins: [...content.pins, ...(content.uploads ?? [])],
     around: (work) => holdVersions(session, prepared, work),
   });
@@ -220,60 +250,12 @@ function isAtRest({ objects }: Session, prepared: PreparedUp, records: readonly 
   );
 }
 
-/** An older checkout, or a reverted commit, can take a database back to an image that it has left. */
-function reportDowngrades({ reporter }: Session, prepared: PreparedUp, records: readonly ReleaseRecord[]): void {
-  const { content, convergence, existing: owned, pods } = prepared;
-  if (records.length === 0) return;
-  const wanted = content.services.map((service) => convergence.preview(service));
-  for (const live of selectChangedDataOwners({ owned, pods }, wanted)) {
-    const next = formatServiceImages(wanted.filter((one) => objectId(one) === objectId(live)));
-    // A dry run knows no digest of the image, so its line can be the beginning of the recorded one.
-    const findFirst = (line: string) =>
-      records.find(({ images }) => images.split('\n').some((one) => one === line || one.startsWith(`${line} (`)));
-    const earlier = findFirst(next);
-    if (earlier !== undefined && earlier.number < (findFirst(formatServiceImages([live]))?.number ?? Infinity))
-      reporter.note(
-        undefined,
-        `${serviceOf(live)} returns to its image of release ${earlier.number}, which may not be able to read the data that it has written since`,
-      );
-  }
-}
-
-/** A migration that no release waits for any longer, for example after a timeout, may still be changing data. */
-function reportEndedMigrations({ reporter }: Session, { content, convergence, releases }: PreparedUp): void {
-  if (releases === undefined || !releases.every(isFinished)) return;
-  const awaited = listAwaited(content.dependencies);
-  for (const service of content.services.filter(({ name }) => awaited.includes(name))) {
-    const live = convergence.findLive(service);
-    if (live !== undefined && isRunningJob(live) && convergence.replaces(service))
-      reporter.note(
-        undefined,
-        `${service.name} of an earlier release is still running, and this release ends that run`,
-      );
-  }
-}
-
-/** A service without a health check counts as running between its crashes, so the release may not have noticed them. */
-async function reportRestarts({ objects, reporter }: Session, plan: ReleasePlan): Promise<void> {
-  const pods = await objects.list(resources.pods);
-  const hasExited = (pod: LivePod): boolean => {
-    const { state, restarts } = podStateOf(pod, objects.clock.now());
-    return !pod.metadata?.deletionTimestamp && (state === 'restarting' || restarts > 0);
-  };
-  for (const { service } of plan.services.filter(({ action }) => action === 'create' || action === 'replace'))
-    if (pods.some((pod) => serviceOf(pod) === service && hasExited(pod)))
-      reporter.note(
-        undefined,
-        `${service} has exited since this release started it; check it with nestor why -n ${objects.namespace}`,
-      );
-}
-
 function reportUnchanged({ reporter }: Session, { content }: PreparedUp): ReleaseOutcome {
   for (const { name } of content.services) reporter.say(`Service ${name} unchanged`);
   return { phase: 'Unchanged' };
 }
 
-function describeUp({ objects }: Session, prepared: PreparedUp): ReleasePlan {
+function describeUp({ cluster, objects }: Session, prepared: PreparedUp): ReleasePlan {
   const { content, convergence, existing, pods, releases = [] } = prepared;
   const gone = findGone(objects, content, existing);
   const changed = content.services.filter((one) => convergence.replaces(one)).map(({ workload }) => workload);
@@ -282,6 +264,8 @@ function describeUp({ objects }: Session, prepared: PreparedUp): ReleasePlan {
   const portChanges = findPortChanges(content.objects, existing, pods);
   // If this release has to wait for others, a running Job will probably have ended by then. The release would then run it again.
   const startsAtOnce = releases.every(isFinished);
+  // A release waits for a running migration, and a cluster without releases stops it, as Docker does.
+  const migrations = isProductionCluster(cluster) ? listAwaited(content.dependencies) : [];
   const services = content.services.map((service) => {
     const isKept = startsAtOnce && convergence.keepsRunningJob(service, pods);
     const action = isKept ? 'keep' : convergence.chooseAction(service);
@@ -291,7 +275,8 @@ function describeUp({ objects }: Session, prepared: PreparedUp): ReleasePlan {
       action === 'replace'
         ? !canRoll(service.workload) || portChanges.get(label) === false
         : action === 'create' && hosts.some((host) => interruptedHosts.includes(host));
-    const stopsRun = (action === 'run' && convergence.stopsRunningJob(service, pods)) || undefined;
+    const isAwaited = content.flags.replace !== true && migrations.includes(service.name);
+    const stopsRun = (action === 'run' && !isAwaited && convergence.stopsRunningJob(service, pods)) || undefined;
     return { workload: convergence.preview(service), action, isUnavailable, stopsRun };
   });
   return describeChanges({ services, objects: content.objects, existing, gone });

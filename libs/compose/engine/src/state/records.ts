@@ -3,6 +3,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { resources, type Secret } from '#api';
 import { labelValue, type Manifest, objectName, type ServicePlan } from '#compose';
+import { type GitState } from '#compose/releases';
 import { formatPins, pinAnnotation, readPins } from '#images/pins';
 import { errorMessage, hasReason, ignoring, UserError } from '#machinery';
 import { asJob, hasPods, type ProjectObjects } from './project-objects';
@@ -11,7 +12,7 @@ import { asJob, hasPods, type ProjectObjects } from './project-objects';
 export const releaseLabel = 'compose.nestor.dev/release-of';
 const MAX_UNPACKED_BYTES = 16 * 2 ** 20;
 
-export interface ReleaseRecord {
+export interface ReleaseRecord extends Partial<GitState> {
   readonly number: number;
   readonly time: string;
   /** Empty if it is unknown. */
@@ -23,11 +24,8 @@ export interface ReleaseRecord {
   readonly images: string;
   /** The digest of its snapshot. */
   readonly digest: string;
-  /** The UID of its Release, or a random one. Version 0.3.0 wrote neither this field nor the following ones. */
+  /** The UID of its Release, or a random one. Version 0.3.0 wrote neither this field, nor the following ones, nor the commit. */
   readonly id?: string;
-  readonly commit?: string;
-  readonly subject?: string;
-  readonly isDirty?: boolean;
   /** For a failed release: the number of the release that it has returned to. */
   readonly returnedTo?: number;
   /** The digest of the project after that return, which has left the Jobs alone. */
@@ -38,6 +36,15 @@ export interface RecordContent {
   readonly manifests: readonly Manifest[];
   /** With the labels of services as keys and names. */
   readonly dependencies: Readonly<Record<string, ServicePlan['dependencies']>>;
+  /** The digests of the passwords and keys of earlier releases. Records of version 0.4.0 have none. */
+  readonly earlierSecrets?: readonly string[];
+}
+
+/** Undefined if the release has no commit. The result has no undefined fields, because a record stores each field as text. */
+export function gitStateOf(release: Partial<GitState> = {}): GitState | undefined {
+  const { commit, subject = '', isDirty = false, committedAt, repository } = release;
+  if (commit === undefined) return undefined;
+  return { commit, subject, isDirty, ...(committedAt && { committedAt }), ...(repository && { repository }) };
 }
 
 /** Oldest first. */

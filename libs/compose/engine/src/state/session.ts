@@ -64,6 +64,11 @@ export interface Cluster {
   readonly local?: LocalCluster;
 }
 
+/** Whether deploys are releases: on all clusters except that of `nestor up` on this machine. */
+export function isProductionCluster({ local }: Pick<Cluster, 'local'>): boolean {
+  return local?.isServer !== false;
+}
+
 /** One project on one cluster. */
 export interface Session {
   readonly cluster: Cluster;
@@ -112,7 +117,7 @@ export interface FoundProject {
 }
 
 /**
- * Reads a project for the commands that act on what runs. A mistake in a file is only a warning, so that it cannot keep services running.
+ * Reads a project for the commands that act on what runs. A mistake in a file is only a note, so that it cannot keep services running.
  * @param deletesVolumes makes the mistake an error, because only the file can tell which volumes are meant
  */
 export function findProject(source: ProjectOptions, deletesVolumes = false): FoundProject {

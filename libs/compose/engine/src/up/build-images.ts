@@ -1,23 +1,15 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Build, type ServicePlan } from '#compose';
-import {
-  type Builder,
-  buildForPlatforms,
-  checkedName,
-  findBuilder,
-  imageIdIn,
-  withPrivateTags,
-  withScratch,
-} from '#images/build';
+import { buildForPlatforms, checkedName, findBuilder, imageIdIn, withPrivateTags, withScratch } from '#images/build';
 import { type Pins } from '#images/pins';
-import { hasReason, UserError } from '#machinery';
+import { UserError } from '#machinery';
 import { type Cluster, type LocalCluster, type Reporter } from '../state/session';
 
 type Services = readonly Pick<ServicePlan, 'name' | 'build'>[];
 
 interface BuildOptions {
-  /** `access` is needed only without `local`. */
+  /** `access` is not needed for the cluster of `nestor up` on this machine. */
   readonly cluster: Partial<Cluster>;
   readonly namespace: string;
   /** `--build`: also images that exist. */
@@ -32,14 +24,14 @@ interface BuildOptions {
 export interface BuiltImages {
   /** The image ID of each service that has `build`. */
   readonly imageIds: ReadonlyMap<string, string>;
-  /** The uploaded versions. Empty for a cluster on this machine, whose images have no versions. */
+  /** The uploaded versions. Empty for the cluster of `nestor up`, whose images have no versions. */
   readonly pins: Pins;
 }
 
 /** Builds the missing images, and brings them to the cluster. */
 export async function buildImages(services: Services, request: BuildOptions): Promise<BuiltImages> {
   const { local } = request.cluster;
-  if (local !== undefined) return { imageIds: await buildHere(services, local, request), pins: new Map() };
+  if (local?.isServer === false) return { imageIds: await buildHere(services, local, request), pins: new Map() };
   const pins = await buildAndUpload(services, request);
   const imageIds = new Map<string, string>();
   for (const { name, build } of services) {
@@ -57,7 +49,15 @@ async function buildHere(services: Services, local: LocalCluster, request: Build
     reporter.note(undefined, 'nothing is built, because the pods of this cluster are simulated');
     return ids;
   }
-  const builder = await unlessMissing(images.findBuilder(), request);
+  const mustBuild = isForced || services.some(({ build }) => build?.isAlwaysBuilt);
+  // As in Docker, an image that exists is not built again, and one that is missing fails its service.
+  const builder = await images.findBuilder().catch((error: unknown) => {
+    if (mustBuild || !(error instanceof UserError)) throw error;
+    reporter.note(
+      undefined,
+      'nothing is built, because neither Docker, Podman nor buildah works; nestor image load adds images',
+    );
+  });
   if (builder === undefined) return ids;
   const done = new Set<string>();
   for (const { name, build } of services) {
@@ -77,21 +77,20 @@ async function buildHere(services: Services, local: LocalCluster, request: Build
 
 /** Always builds, because an image that happens to be on this machine may be older than the files. */
 async function buildAndUpload(services: Services, request: BuildOptions): Promise<Pins> {
-  const { cluster, namespace, isForced, keepsLatest, reporter } = request;
-  const builder = await unlessMissing(findBuilder(), request);
-  if (cluster.access === undefined || builder === undefined) return new Map();
+  const { cluster, namespace, keepsLatest, reporter } = request;
+  if (cluster.access === undefined) throw new Error('an upload needs access to the cluster');
+  const builds = new Map(services.flatMap(({ build }) => (build ? [[checkedName(build.tags[0] ?? ''), build]] : [])));
+  const refuse = (error: unknown): never => {
+    if (!(error instanceof UserError)) throw error;
+    const otherWay =
+      'To deploy images that were uploaded or pushed to a registry before, run nestor compose up --no-build';
+    const problem = `cannot build ${[...builds.keys()].join(', ')} for this cluster, so nothing was changed`;
+    throw new UserError(`${problem}: ${error.message}\n${otherWay}`, { cause: error });
+  };
+  const builder = await findBuilder().catch(refuse);
   const { RemoteImages } = await import('#images/remote');
   const remote = new RemoteImages(cluster.access, namespace, reporter, { keepsLatest });
-  const builds = new Map(services.flatMap(({ build }) => (build ? [[checkedName(build.tags[0] ?? ''), build]] : [])));
-  const platforms = await remote.checkUpload([...builds.keys()]).catch((error: unknown) => {
-    if (!(error instanceof UserError)) throw error;
-    if (!hasReason(error.cause, 'NotFound') && (isForced || !hasReason(error.cause, 'Forbidden'))) throw error;
-    reporter.note(
-      undefined,
-      `nothing is built, so push ${[...builds.keys()].join(', ')} to a registry: ${error.message}`,
-    );
-  });
-  if (platforms === undefined) return new Map();
+  const platforms = await remote.checkUpload([...builds.keys()]).catch(refuse);
   await withPrivateTags(builder, reporter, async (privateTags) => {
     // All builds come first, so that a failed one leaves the cluster unchanged.
     const built = new Map<Build, string[]>();
@@ -105,17 +104,6 @@ async function buildAndUpload(services: Services, request: BuildOptions): Promis
     for (const [{ tags }, sources] of built) await remote.copy(builder, sources, tags.map(checkedName));
   });
   return remote.uploaded;
-}
-
-/** Without `--build`, a missing builder is only a warning. */
-function unlessMissing(search: Promise<Builder>, { isForced, reporter }: BuildOptions): Promise<Builder | void> {
-  return search.catch((error: unknown) => {
-    if (isForced || !(error instanceof UserError)) throw error;
-    reporter.note(
-      undefined,
-      'nothing is built, because neither Docker, Podman nor buildah works; nestor image load adds images',
-    );
-  });
 }
 
 /** Writes an inline Dockerfile and the secrets to a private directory. Resolves with the request for the builder. */

@@ -1,12 +1,13 @@
 // Decides which images `up` and `run` build, and which versions their pods get.
-import { objectId, type Plan, type Note } from '#compose';
-import { type Pins, readLatestUploads, readPins, taggedName } from '#images/pins';
+import { objectId, type Plan } from '#compose';
+import { type Pins, readPins, taggedName } from '#images/pins';
+import { nameRisk, type Risk } from '#plans';
 import { findWorkload } from '../control/removal';
 import { isWithdrawn } from '../control/workload-control';
 import { asJob, hasPods, type LiveObject } from '../state/project-objects';
 import { imageIdsOf } from '../state/revisions';
 import { type LiveWorkload } from '../state/service-state';
-import { type Session } from '../state/session';
+import { isProductionCluster, type Session } from '../state/session';
 import { buildImages, type BuiltImages } from './build-images';
 import { memberNames, type UpRequest, withGuests } from './up-flags';
 
@@ -19,9 +20,8 @@ export async function chooseImages(
 ): Promise<BuiltImages> {
   const { cluster, objects, reporter } = session;
   const running = new Map(existing.flatMap(imageIdsOf));
-  const isRemoteRun = cluster.local === undefined && request.oneOff !== undefined;
-  const deployedPins =
-    request.oneOff === undefined ? new Map() : findDeployedPins(existing, request.oneOff, reporter.note);
+  const isRemoteRun = isProductionCluster(cluster) && request.oneOff !== undefined;
+  const deployedPins = request.oneOff === undefined ? new Map() : findDeployedPins(existing, request.oneOff);
   const all = withGuests(plan.services);
   const keepsImages = isRemoteRun && request.build !== true;
   const isDeployed = ({ name, build }: (typeof all)[number]): boolean =>
@@ -37,11 +37,6 @@ export async function chooseImages(
     keepsLatest: isRemoteRun,
     reporter,
   });
-  if (cluster.local?.isServer === true)
-    await reportHiddenBuilds(
-      session,
-      services.map((one) => one.build?.tags[0] ?? ''),
-    );
   // A new ID would change a service's revision, and so replace its pods.
   const untouched = isRemoteRun ? plan.services.filter((one) => findLive(existing, one)).flatMap(memberNames) : [];
   return {
@@ -51,31 +46,38 @@ export async function chooseImages(
 }
 
 /** The versions of uploaded images that the services run. If they differ, the service `preferred` wins. A withdrawn Job's version is the last resort. */
-function findDeployedPins(existing: readonly LiveObject[], preferred: string, note: Note): Pins {
-  const deployed: LiveWorkload[] = existing.filter(hasPods).map(asJob);
-  const collectPins = (workloads: readonly LiveWorkload[]) =>
-    workloads.flatMap(({ spec }) => [...readPins(spec?.template)]);
-  const current = new Map(collectPins(deployed.filter((one) => !isWithdrawn(one))));
-  const pins = new Map([...collectPins(deployed), ...current]);
-  const live = findWorkload(preferred, existing);
-  if (live === undefined) return pins;
-  const own = collectPins([asJob(live)]);
-  if (!isWithdrawn(live)) return new Map([...pins, ...own]);
-  if (own.some(([image]) => !current.has(image)))
-    note(undefined, `the deployed image of ${preferred} is from a release that has failed or was rolled back`);
-  return pins;
+function findDeployedPins(existing: readonly LiveObject[], preferred: string): Pins {
+  const deployed = existing.filter(hasPods);
+  const current = deployed.filter((one) => !isWithdrawn(one));
+  const own = findWorkload(preferred, current);
+  return collectPins([...deployed, ...current, ...(own === undefined ? [] : [own])]);
+}
+
+/** For `run`: whether its container would get an image that only a withdrawn Job has. */
+export function findWithdrawnImageRisks(existing: readonly LiveObject[], { oneOff = '', build }: UpRequest): Risk[] {
+  const live = findWorkload(oneOff, existing);
+  if (live === undefined || !isWithdrawn(live) || build === true) return [];
+  const current = collectPins(existing.filter((one) => hasPods(one) && !isWithdrawn(one)));
+  if (
+    collectPins([live])
+      .keys()
+      .every((image) => current.has(image))
+  )
+    return [];
+  return [
+    {
+      name: nameRisk('withdrawn-image', oneOff),
+      harm: `the deployed image of ${oneOff} is from a release that has failed or was rolled back`,
+      safeWay: 'To run your own files instead, add --build',
+    },
+  ];
+}
+
+/** A later workload's version wins. */
+function collectPins(workloads: readonly LiveObject[]): Pins {
+  return new Map(workloads.flatMap((one) => [...readPins(asJob(one).spec?.template)]));
 }
 
 function findLive(existing: readonly LiveObject[], { workload }: Plan['services'][number]): LiveWorkload | undefined {
   return existing.find((one) => objectId(one) === objectId(workload));
-}
-
-/** On a server, `up` builds only for that machine, and nodes prefer an upload with the same name. */
-async function reportHiddenBuilds({ objects, reporter }: Session, images: readonly string[]): Promise<void> {
-  const names = [...new Set(images.flatMap((image) => taggedName(image) ?? []))];
-  for (const image of (await readLatestUploads(objects.client, objects.namespace, names)).keys())
-    reporter.note(
-      undefined,
-      `pods run the upload of ${image}, and not the image on this machine; nestor image build -n ${objects.namespace} uploads a new one`,
-    );
 }

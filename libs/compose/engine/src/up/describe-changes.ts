@@ -1,11 +1,13 @@
 // The plan of a release, for people and for `-o json`. It names variables, and never their values.
-import { type CronJob, type Secret } from '#api';
+import { type CronJob } from '#api';
 import { type Manifest, objectId } from '#compose';
 import { readPins, shortId, taggedName } from '#images/pins';
+import { jsonEquals } from '#machinery';
 import { hostsOf } from '../control/handover';
 import { servicesIn } from '../control/removal';
 import { containersOf, splitDigest } from '../state/image-facts';
 import { asJob, hasPods, isCurrent, isScheduled, type LiveObject, serviceOf } from '../state/project-objects';
+import { readVariables } from '../state/variables';
 
 /** On a workload: the variables that were changed without a file, with commas between them. */
 export const editedVariablesAnnotation = 'compose.nestor.dev/edited-variables';
@@ -79,9 +81,9 @@ export function describeChanges({ services, objects, existing, gone }: ChangeFac
         images: formatImages(workload),
         previousImages: live && formatImages(live),
         variables,
-        undoes: [...variables.changed, ...variables.removed].filter(
-          (one) => edited.includes(one) && !stillEdited.includes(one),
-        ),
+        undoes: Object.values(variables)
+          .flat()
+          .filter((one) => edited.includes(one) && !stillEdited.includes(one)),
         isUnavailable,
         stopsRun,
       };
@@ -139,25 +141,10 @@ function formatNames(noun: string, changes: Partial<NameChanges>): string[] {
     .map(([how, names]) => `${how} ${noun}${names.length > 1 ? 's' : ''}: ${names.join(', ')}`);
 }
 
-/** By name, the values in all containers. */
-function readVariables(workload: LiveObject, objects: readonly LiveObject[]): Map<string, string> {
-  const { spec } = asJob(workload);
-  const variables = new Map<string, string>();
-  for (const { name, value = '', valueFrom } of containersOf(spec?.template).flatMap(({ env = [] }) => env)) {
-    const { name: source, key = '' } = valueFrom?.secretKeyRef ?? {};
-    const secret = objects.find(({ kind, metadata }) => kind === 'Secret' && metadata?.name === source) as
-      | Secret
-      | undefined;
-    const text = secret ? Buffer.from(secret.data?.[key] ?? '', 'base64').toString() : value.replaceAll('$$', '$');
-    variables.set(name, `${variables.get(name) ?? ''}\0${text}`);
-  }
-  return variables;
-}
-
-function compareVariables(before: ReadonlyMap<string, string>, after: ReadonlyMap<string, string>): NameChanges {
+function compareVariables(before: ReadonlyMap<string, string[]>, after: ReadonlyMap<string, string[]>): NameChanges {
   return {
     added: [...after.keys()].filter((name) => !before.has(name)),
-    changed: [...after.keys()].filter((name) => before.has(name) && before.get(name) !== after.get(name)),
+    changed: [...after.keys()].filter((name) => before.has(name) && !jsonEquals(before.get(name), after.get(name))),
     removed: [...before.keys()].filter((name) => !after.has(name)),
   };
 }

@@ -12,6 +12,17 @@ export interface PlannedService extends Pick<
   readonly images?: ImageFactsByName;
 }
 
+export const SHORT_COMMIT_LENGTH = 12;
+
+/** The commits whose changes a checkout has, or has replaced on purpose. */
+export interface GitHistory {
+  readonly repository: string;
+  /** Shortened to `SHORT_COMMIT_LENGTH`. */
+  readonly commits: readonly string[];
+  /** Set if older commits are missing, as in a shallow clone: the time of the oldest listed ancestor. */
+  readonly endsAt?: string;
+}
+
 /**
  * What `up` wants, as JSON. It says nothing about what runs now, because another release may come first.
  * A server of a later version reads it, so fields may only be added.
@@ -43,5 +54,7 @@ export interface FilesContent {
   readonly removesFirst: boolean;
   /** The services whose `failure_action` rules out the automatic rollback. */
   readonly keptOnFailure: readonly string[];
+  /** Absent outside a Git repository. */
+  readonly history?: GitHistory;
   readonly flags: UpRequest;
 }

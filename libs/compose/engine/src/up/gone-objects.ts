@@ -1,8 +1,9 @@
-import { anonymousClaimName, objectId, type Plan, type Project, type Note } from '#compose';
+import { anonymousClaimName, objectId, type Plan, type Project } from '#compose';
+import { nameRisk, type Risk } from '#plans';
 import { isDeclared, selectRemovable, uses } from '../control/removal';
 import { hasPods, type LiveObject, type ProjectObjects, serviceOf, volumesByClaim } from '../state/project-objects';
 import { type FilesContent } from './files-content';
-import { memberNames } from './up-flags';
+import { memberNames, withGuests } from './up-flags';
 
 type Wanted = Pick<FilesContent, 'services' | 'scheduled' | 'objects' | 'dependencies' | 'flags'> & {
   readonly declared: Iterable<string>;
@@ -32,21 +33,22 @@ export function selectOrphans(
 }
 
 /** A database that gets another name, or a named volume instead of its anonymous one, starts empty. That looks like lost data. */
-export function reportLeftVolumes(
-  plan: Plan,
-  existing: readonly LiveObject[],
-  gone: readonly LiveObject[],
-  note: Note,
-): void {
+export function findLeftVolumeRisks(plan: Plan, existing: readonly LiveObject[], gone: readonly LiveObject[]): Risk[] {
   const planned = volumesByClaim(plan.objects);
   const written = plan.services.map(({ workload }) => serviceOf(workload));
   const ending = existing.filter((one) => hasPods(one) && (gone.includes(one) || written.includes(serviceOf(one))));
-  for (const [claim, volume] of volumesByClaim(existing)) {
+  return [...volumesByClaim(existing)].flatMap(([claim, volume]) => {
     const wasMounted = ending.some((one) => uses(one, { kind: 'PersistentVolumeClaim', metadata: { name: claim } }));
-    if (wasMounted && claim === anonymousClaimName(volume) && !planned.has(claim))
-      note(
-        undefined,
-        `the anonymous volume ${volume} is no longer mounted; its data stays in the claim ${claim}, and is not copied`,
-      );
-  }
+    // A service that is only removed starts nothing empty.
+    const [, path] = volume.split(':');
+    const hasSuccessor = withGuests(plan.services).some(({ container }) =>
+      container.volumeMounts?.some(({ mountPath }) => mountPath === path),
+    );
+    if (!wasMounted || claim !== anonymousClaimName(volume) || planned.has(claim) || !hasSuccessor) return [];
+    return {
+      name: nameRisk('unmount', claim),
+      harm: `the anonymous volume ${volume} is no longer mounted; its data stays in the claim ${claim}, and is not copied`,
+      safeWay: `To go on using it, declare a volume with external: true and name: ${claim}, and mount that`,
+    };
+  });
 }

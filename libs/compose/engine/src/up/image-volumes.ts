@@ -1,4 +1,4 @@
-import { isReplicated, labelValue, type Project, type ServicePlan, type Note } from '#compose';
+import { isReplicated, labelValue, type Project, type ServicePlan } from '#compose';
 import { errorMessage, UserError } from '#machinery';
 import { findContainerData, unmountedPaths } from '../state/container-data';
 import { type ProjectObjects } from '../state/project-objects';
@@ -15,6 +15,8 @@ export interface ImageVolumes {
   readonly inContainer: Map<string, readonly string[]>;
   /** All `VOLUME` paths of the image. */
   readonly declared: Map<string, readonly string[]>;
+  /** By image: why it could not be read. */
+  readonly unread: Map<string, string>;
   readonly exposedPorts: Map<string, readonly string[]>;
   readonly imageIds: Map<string, string>;
   readonly healthChecks: Map<string, object | undefined>;
@@ -24,7 +26,6 @@ interface ImageVolumesRequest {
   readonly project: Project;
   readonly objects: ProjectObjects;
   readonly copier: VolumeCopier;
-  readonly note: Note;
   /** Overrides `pull_policy`. */
   readonly pull?: keyof typeof pullPolicies;
 }
@@ -33,7 +34,7 @@ interface ImageVolumesRequest {
 export async function findImageVolumes(
   services: readonly Pick<ServicePlan, 'name' | 'container' | 'pullPod' | 'build'>[],
   images: LocalImages,
-  { project, objects, copier, note, pull }: ImageVolumesRequest,
+  { project, objects, copier, pull }: ImageVolumesRequest,
 ): Promise<ImageVolumes> {
   // Services often share an image. After a pull, it is read again.
   const inspections = new Map<string, ReturnType<LocalImages['inspect']>>();
@@ -47,6 +48,7 @@ export async function findImageVolumes(
     claimed: new Map(),
     inContainer: new Map(),
     declared: new Map(),
+    unread: new Map(),
     exposedPorts: new Map(),
     imageIds: new Map(),
     healthChecks: new Map(),
@@ -57,11 +59,7 @@ export async function findImageVolumes(
     const pod = { ...pullPod, spec: { ...pullPod.spec, containers } };
     const present = imagePullPolicy === 'Always' && build === undefined ? undefined : await read(container.image);
     const image = present ?? (await copier.run(name, pod).then(() => images.inspect(container.image ?? '')));
-    if (image === undefined)
-      return note(
-        undefined,
-        `the image of ${name} is on another machine; list its VOLUMEs under volumes to keep their data`,
-      );
+    if (image === undefined) return void found.unread.set(container.image ?? '', 'it is on another machine');
     const paths = unmountedPaths(image.volumes, container, images);
     const service = project.services[name] ?? {};
     const inContainer = service.deploy?.mode === 'global' ? [] : (containerData.get(labelValue(name)) ?? []);
@@ -71,9 +69,7 @@ export async function findImageVolumes(
     // A new probe would replace the container that has the data.
     if (inContainer.length === 0) found.healthChecks.set(name, image.healthcheck);
     if (inContainer.length > 0) found.inContainer.set(name, inContainer);
-    else if (paths.length === 0) return;
-    else if (!isReplicated(service)) found.claimed.set(name, paths);
-    else note(undefined, `${name} has replicas, so the data in VOLUME ${paths.join(', ')} ends with each container`);
+    else if (paths.length > 0 && !isReplicated(service)) found.claimed.set(name, paths);
   });
   const errors = (await Promise.allSettled(searches)).flatMap((one): unknown =>
     one.status === 'rejected' ? one.reason : [],

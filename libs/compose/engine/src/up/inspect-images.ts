@@ -97,6 +97,8 @@ export function withDeployedDeclarations(
 
 /** Reads each image at most once. As in Docker, a tag that is known is looked up again only with `pull_policy: always`. */
 export class ImageInspector {
+  /** By image: why it could not be read. */
+  readonly unread = new Map<string, string>();
   private readonly inspections = new Map<string, Promise<ImageFacts | undefined>>();
   private readonly copier: VolumeCopier;
 
@@ -148,8 +150,7 @@ export class ImageInspector {
       if (!mayBeElsewhere && !hasReason(error, 'Forbidden')) throw error;
       cause = errorMessage(error).split('\n')[0] ?? '';
     }
-    const effect = 'so its tag is not fixed to a digest, and a new VOLUME or HEALTHCHECK in it does not count';
-    this.request.note(undefined, `cannot read the image ${container.image} (${cause}), ${effect}`);
+    this.unread.set(container.image, cause);
     return undefined;
   }
 
@@ -190,7 +191,7 @@ export class ImageInspector {
 export function applyImageFacts(
   services: readonly ServicePlan[],
   facts: FactsByService,
-  { project, note, oneOff }: { readonly project: Project; readonly note: Note; readonly oneOff?: string },
+  { project, oneOff }: { readonly project: Project; readonly oneOff?: string },
 ): Pick<Target, 'imageVolumes' | 'imageHealthChecks'> {
   const imageVolumes = new Map<string, readonly string[]>();
   const imageHealthChecks = new Map<string, object | undefined>();
@@ -199,9 +200,8 @@ export function applyImageFacts(
     const image = facts.get(owner)?.[container.image ?? ''];
     imageHealthChecks.set(name, image?.healthcheck);
     const paths = unmountedPaths(image?.volumes, container, { isEngine: false });
-    if (paths.length === 0 || name === oneOff) continue;
-    if (!isReplicated(project.services[name] ?? {})) imageVolumes.set(name, paths);
-    else note(undefined, `${name} has replicas, so the data in VOLUME ${paths.join(', ')} ends with each container`);
+    if (paths.length > 0 && name !== oneOff && !isReplicated(project.services[name] ?? {}))
+      imageVolumes.set(name, paths);
   }
   return { imageVolumes, imageHealthChecks };
 }

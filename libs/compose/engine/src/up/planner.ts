@@ -6,6 +6,7 @@ import {
   objectId,
   type Plan,
   type ProjectContext,
+  type ServicePlan,
   type Target,
   throwAll,
 } from '#compose';
@@ -22,7 +23,8 @@ import { checkAdmission, QuotaError } from './admission';
 import { type BuiltImages } from './build-images';
 import { Convergence } from './convergence';
 import { selectOrphans } from './gone-objects';
-import { reportVisiblePasswords, saltOf, withPrivateValues } from './private-values';
+import { findVisiblePasswordRisks, listPasswords } from './passwords';
+import { saltOf, withPrivateValues } from './private-values';
 import { type UpRequest, withoutDependencies, withoutNetworkObjects } from './up-flags';
 
 interface PlanRequest extends ProjectContext {
@@ -74,23 +76,28 @@ export class Planner {
     return plan;
   }
 
-  reportVisibleValues({ services }: Plan): void {
-    const { project, target, note } = this.given;
+  /** An older version has started these services, and they stay as they are. */
+  noteVisibleValues({ services }: Plan): void {
+    const { target, note } = this.given;
     if (!isDeployed(target)) return;
-    reportVisiblePasswords(project, this.checked, note);
     const problem = 'an older version has started it, so viewers can read its variables and copied files';
     for (const one of services)
-      if (!one.objects.some(saltOf) && withPrivateValues(one, []) !== one)
+      if (!one.objects.some(saltOf) && withPrivateValues(one, [], new Map()) !== one)
         note(undefined, `services.${one.name}: ${problem}; down and up move them to Secrets`);
   }
 
   /** A service that an older version has started keeps its containers until it changes, because they may have data. */
   private withSecrets(plan: Plan, imageIds: ReadonlyMap<string, string>): Plan {
-    const { existing, request } = this.given;
+    const { project, existing, request } = this.given;
+    const passwords = listPasswords(project);
     const replaced = this.selectReplaced(withRevisions(plan.services, imageIds)).map(({ name }) => name);
+    const countVisible = ({ workload }: ServicePlan): number => findVisiblePasswordRisks(passwords, [workload]).length;
     const services = plan.services.map((service) => {
-      if (service.name === request.oneOff) return withPrivateValues(service, []);
-      return replaced.includes(service.name) ? withPrivateValues(service, [...existing, ...this.converted]) : service;
+      if (service.name === request.oneOff) return withPrivateValues(service, [], passwords);
+      const moved = withPrivateValues(service, [...existing, ...this.converted], passwords);
+      // Without variables, a deployed service has no Secret either, so it equals the conversion also if its command has a password.
+      const hidesPassword = countVisible(moved) < countVisible(service);
+      return replaced.includes(service.name) || hidesPassword ? moved : service;
     });
     const needed = services.flatMap(({ objects }) => objects);
     const kept = plan.objects.filter((one) => one.kind !== 'ConfigMap' || needed.map(objectId).includes(objectId(one)));

@@ -1,8 +1,18 @@
 // The part of `up` that needs the files and the builder. It changes no service.
 import { type Deployment, resources } from '#api';
-import { type Plan, type Project, type Target, type Note } from '#compose';
+import {
+  isDeployed,
+  type Manifest,
+  type Note,
+  objectId,
+  type Plan,
+  type Project,
+  type Target,
+  toCronJob,
+} from '#compose';
 import { imageNamesOf, type Pins, readPins, uploadedImages } from '#images/pins';
 import { ApiError, ignoring, UserError } from '#machinery';
+import { type Risk } from '#plans';
 import { declaredDependencies } from '../control/lifecycle';
 import { formatServices, selectAnonymousVolumes } from '../control/removal';
 import { isNewCopy, openOriginal } from '../copies/seed-copy';
@@ -14,14 +24,15 @@ import { type LivePod } from '../state/pod-state';
 import { isWorkload, type LiveObject, volumesByClaim } from '../state/project-objects';
 import { findReleaseObjects, listReleaseObjects, type LiveRelease } from '../state/release-objects';
 import { imageIdsOf } from '../state/revisions';
-import { type Reporter, type Session } from '../state/session';
+import { isProductionCluster, type Reporter, type Session } from '../state/session';
 import { describeLimits, describeTarget } from '../state/target';
 import { type BuiltImages } from './build-images';
-import { chooseImages } from './choose-images';
+import { chooseImages, findWithdrawnImageRisks } from './choose-images';
 import { Convergence } from './convergence';
 import { reportKeptVolumes, VolumeCopier } from './copy-volumes';
+import { findEmptyValueRisks } from './empty-values';
 import { type FilesContent, type PlannedService } from './files-content';
-import { findGone, reportLeftVolumes, selectOrphans } from './gone-objects';
+import { findGone, findLeftVolumeRisks, selectOrphans } from './gone-objects';
 import { findImageVolumes, type ImageVolumes } from './image-volumes';
 import {
   applyImageFacts,
@@ -32,6 +43,7 @@ import {
   withDeployedDeclarations,
 } from './inspect-images';
 import { chooseUploads, reportEarlierUploads } from './newer-uploads';
+import { findVisiblePasswordRisks, listPasswords } from './passwords';
 import { Planner } from './planner';
 import { planCronJobs } from './scheduled-services';
 import {
@@ -43,6 +55,7 @@ import {
   withFlags,
   withGuests,
 } from './up-flags';
+import { describeUnreadImages, findImageVolumeRisks } from './volume-risks';
 
 export interface PreparedUp {
   readonly content: FilesContent;
@@ -52,6 +65,14 @@ export interface PreparedUp {
   readonly pods: readonly LivePod[];
   /** Undefined if no release controller is at hand, so that the command has to carry out the release itself. */
   readonly releases: readonly LiveRelease[] | undefined;
+  /** The risks that follow from the files and the images. */
+  readonly risks: readonly Risk[];
+}
+
+/** What `up` would do if no image changed. */
+export interface Draft extends Pick<PreparedUp, 'existing' | 'pods' | 'releases' | 'risks'> {
+  readonly wanted: readonly Manifest[];
+  readonly gone: readonly LiveObject[];
 }
 
 /** What runs, and what the cluster offers. */
@@ -66,6 +87,7 @@ interface Preparation extends ClusterFacts {
   readonly project: Project;
   readonly request: UpRequest;
   readonly planner: Planner;
+  readonly beforeBuild: (draft: Plan) => Promise<void>;
 }
 
 /** The plan with what the images declare. */
@@ -73,15 +95,26 @@ interface ImagePlan extends BuiltImages {
   readonly plan: Plan;
   readonly facts?: FactsByService;
   readonly volumes?: ImageVolumes;
+  /** By service: all `VOLUME`s of its image. */
+  readonly declared: ReadonlyMap<string, readonly string[]>;
+  /** By image: why it could not be read. */
+  readonly unread?: ReadonlyMap<string, string>;
 }
 
 /**
  * Converts the project, builds and reads its images, and checks that the cluster would accept the result.
  * With `dryRun`, it only converts and checks, with the images that are deployed.
+ * @param checkDraft rejects to end the command before a build, because an upload becomes the latest version of its name
  */
-export async function prepareUp(session: Session, given: Project, givenFlags: UpRequest): Promise<PreparedUp> {
+export async function prepareUp(
+  session: Session,
+  given: Project,
+  givenFlags: UpRequest,
+  checkDraft: (draft: Draft) => Promise<void>,
+): Promise<PreparedUp> {
   const { cluster, objects, copy } = session;
   const { note } = session.reporter;
+  const isProduction = isProductionCluster(cluster);
   const facts = await readCluster(session, givenFlags);
   const { existing, target, releases, uploads } = facts;
   if (cluster.local !== undefined && givenFlags.dryRun !== true) checkRuntime(target, note);
@@ -91,23 +124,26 @@ export async function prepareUp(session: Session, given: Project, givenFlags: Up
   // What a release has deployed keeps its volumes, also in an `up` that is no release.
   const usesImageFacts = (releases !== undefined && !target.isSimulated) || existing.some(readImageFacts);
   const looksUpTags = usesImageFacts && flags.pull === 'always' && flags.oneOff === undefined;
-  const pullsFirst = (name: string): boolean =>
-    cluster.local !== undefined || (looksUpTags && !pullsThroughPods(name, existing));
+  const pullsFirst = (name: string): boolean => !isProduction || (looksUpTags && !pullsThroughPods(name, existing));
   const project = withFlags(given, flags, pullsFirst);
   const request = { ...flags, leavesDeployed: flags.oneOff !== undefined && releases !== undefined };
   const dependencies = declaredDependencies(project);
   const goneFrom = (plan: Plan): LiveObject[] => findGone(objects, { ...plan, dependencies, flags: request }, existing);
   const original = copy && openOriginal(objects, copy);
   const planner = new Planner({ ...facts, project, note, objects, original, request, findGone: goneFrom });
-  const preparation = { ...facts, session, project, request, planner };
-  const {
-    plan,
-    pins,
-    facts: imageFacts,
-    volumes,
-  } = await (usesImageFacts ? planWithNodes : planWithLocalImages)(preparation);
+  const beforeBuild = (draft: Plan): Promise<void> =>
+    checkDraft({
+      ...facts,
+      wanted: listManifests(draft),
+      gone: goneFrom(draft),
+      risks: findValueRisks(preparation, draft),
+    });
+  const preparation: Preparation = { ...facts, session, project, request, planner, beforeBuild };
+  const imagePlan = await (usesImageFacts ? planWithNodes : planWithLocalImages)(preparation);
+  const { plan, pins, facts: imageFacts, volumes, declared, unread = new Map() } = imagePlan;
+  const risks = [...findValueRisks(preparation, plan), ...describeUnreadImages(unread)];
 
-  planner.reportVisibleValues(plan);
+  planner.noteVisibleValues(plan);
   if (copy !== undefined && volumes !== undefined)
     checkSharedFiles(plan.services, {
       project,
@@ -123,7 +159,10 @@ export async function prepareUp(session: Session, given: Project, givenFlags: Up
     await objects.check(cronJob);
   const gone = goneFrom(plan);
   if (request.oneOff === undefined) {
-    reportLeftVolumes(plan, existing, gone, note);
+    // On a laptop Docker leaves such a volume too, and its owner sees the empty service at once.
+    for (const risk of findLeftVolumeRisks(plan, existing, gone))
+      if (isProduction) risks.push(risk);
+      else note(undefined, risk.harm);
     const orphans = selectOrphans(project, existing, gone).filter(isWorkload);
     if (orphans.length > 0)
       note(undefined, `kept the services ${formatServices(orphans)} of other files; --remove-orphans removes them`);
@@ -141,6 +180,14 @@ export async function prepareUp(session: Session, given: Project, givenFlags: Up
     flags: request,
   });
   if (volumes !== undefined) protectContainerData(services, volumes, convergence, request, note);
+  const volumeFacts = { project, declared, isProduction };
+  for (const service of request.oneOff === undefined ? plan.services : [])
+    if (convergence.replaces(service))
+      risks.push(
+        ...withGuests([service]).flatMap((one) =>
+          findImageVolumeRisks(one, convergence.findLive(service), volumeFacts),
+        ),
+      );
   const isForced = (name: string): boolean => isRecreated(name, request);
   const unstable = convergence.withoutStableAddress().filter((name) => !isForced(name));
   if (unstable.length > 0)
@@ -173,7 +220,27 @@ export async function prepareUp(session: Session, given: Project, givenFlags: Up
     keptOnFailure: services.map(({ name }) => name).filter(keepsFailure),
     flags: pickFlags(request),
   };
-  return { content, plan, convergence, existing, pods: facts.pods, releases };
+  return { content, plan, convergence, existing, pods: facts.pods, releases, risks };
+}
+
+function listManifests({ objects, services }: Plan): Manifest[] {
+  return [
+    ...objects,
+    ...services.map(({ workload, schedule }) => (schedule ? toCronJob(workload, schedule) : workload)),
+  ];
+}
+
+/** The risks in the values of variables. Only shared clusters have viewers, and CI jobs that may lack a secret. */
+function findValueRisks({ project, target, existing, request }: Preparation, plan: Plan): Risk[] {
+  if (!isDeployed(target)) return [];
+  const passwords = listPasswords(project);
+  if (request.oneOff !== undefined) {
+    // What is deployed stays as it is.
+    const added = listManifests(plan).filter((one) => !existing.some((live) => objectId(live) === objectId(one)));
+    return [...findVisiblePasswordRisks(passwords, added), ...findWithdrawnImageRisks(existing, request)];
+  }
+  const wanted = listManifests(plan);
+  return [...findVisiblePasswordRisks(passwords, wanted), ...findEmptyValueRisks(project, wanted, existing)];
 }
 
 function checkRuntime({ lacksRuntime, isSimulated }: ClusterFacts['target'], note: Reporter['note']): void {
@@ -190,7 +257,10 @@ async function readCluster(
   { oneOff, emptyVolumes }: UpRequest,
 ): Promise<ClusterFacts> {
   const { client, namespace } = objects;
-  const isRemote = cluster.local === undefined;
+  const isProduction = isProductionCluster(cluster);
+  // `run` needs no Release, so its user need not be allowed to list them.
+  const listReleases = () =>
+    oneOff === undefined ? listReleaseObjects(objects) : ignoring(listReleaseObjects(objects), 'Forbidden');
   const owned = objects.owned();
   const [existing, machine, limits, { paths: nodePaths }, pods, releases, uploaded] = await Promise.all([
     owned,
@@ -198,10 +268,8 @@ async function readCluster(
     describeLimits(objects),
     findNodePaths(objects, owned),
     objects.list(resources.pods),
-    isRemote ? (oneOff === undefined ? findReleaseObjects : listReleaseObjects)(objects) : undefined,
-    cluster.local?.isServer !== false
-      ? ignoring(client.list(uploadedImages, { namespace }), 'NotFound', 'Forbidden')
-      : undefined,
+    isProduction ? (oneOff === undefined ? findReleaseObjects(objects) : listReleases()) : undefined,
+    isProduction ? ignoring(client.list(uploadedImages, { namespace }), 'NotFound', 'Forbidden') : undefined,
   ]);
   // A new copy gets the claims of its original, which may have the names of an earlier version of the files.
   const inheritsClaims = copy !== undefined && isNewCopy(existing) && emptyVolumes !== true;
@@ -219,8 +287,13 @@ function deployedImages(existing: readonly LiveObject[]): BuiltImages {
 }
 
 /** A dry run builds nothing. */
-async function buildOrKeep({ session, existing, request }: Preparation, draft: Plan): Promise<BuiltImages> {
-  return request.dryRun === true ? deployedImages(existing) : chooseImages(session, draft, existing, request);
+async function buildOrKeep(
+  { session, existing, request, beforeBuild }: Preparation,
+  draft: Plan,
+): Promise<BuiltImages> {
+  if (request.dryRun === true) return deployedImages(existing);
+  if (request.build !== false && withGuests(draft.services).some(({ build }) => build)) await beforeBuild(draft);
+  return chooseImages(session, draft, existing, request);
 }
 
 /** For a cluster on this machine, and for clusters whose images cannot be read at all. */
@@ -234,7 +307,7 @@ async function planWithLocalImages(preparation: Preparation): Promise<ImagePlan>
   if (!target.isSimulated && images === undefined)
     note(undefined, "on this cluster, an image's VOLUME keeps its data only if it is listed under volumes");
   const copier = new VolumeCopier(objects, new Observer(session, request.waitTimeout * 1000), note, chosen.pins);
-  const search = { project, objects, copier, note, pull: request.pull };
+  const search = { project, objects, copier, pull: request.pull };
   const volumes = images && (await findImageVolumes(withGuests(draft.services), images, search));
   if (request.oneOff !== undefined)
     for (const paths of [volumes?.claimed, volumes?.inContainer]) paths?.delete(request.oneOff);
@@ -243,7 +316,7 @@ async function planWithLocalImages(preparation: Preparation): Promise<ImagePlan>
     imageHealthChecks: volumes?.healthChecks,
     imagePorts: volumes?.exposedPorts,
   });
-  return { ...chosen, plan, volumes };
+  return { ...chosen, plan, volumes, declared: volumes?.declared ?? new Map(), unread: volumes?.unread };
 }
 
 /** Only the images of services that get new pods anyway are read, so an unchanged service costs nothing and keeps its containers. */
@@ -252,8 +325,7 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
   const { objects } = session;
   const { note } = session.reporter;
   const asInFiles = planner.convert(deployedImages(existing), { readsImagesLater: true }).services;
-  const targetWith = (facts: FactsByService) =>
-    applyImageFacts(asInFiles, facts, { project, note, oneOff: request.oneOff });
+  const targetWith = (facts: FactsByService) => applyImageFacts(asInFiles, facts, { project, oneOff: request.oneOff });
   const recorded = readDeployedFacts(asInFiles, existing, request.oneOff);
   const deployed = withDeployedDeclarations(asInFiles, recorded, recorded);
   const asDeployed = { ...targetWith(deployed), readsImagesLater: true };
@@ -266,7 +338,8 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
   const newer = chooseUploads(uploadFacts);
   reportEarlierUploads(uploadFacts, newer, note);
   const chosen = { ...built, pins: new Map([...newer.taken, ...built.pins]) };
-  if (request.dryRun === true) return { ...chosen, plan: draft, facts: deployed };
+  if (request.dryRun === true)
+    return { ...chosen, plan: draft, facts: deployed, declared: listDeclaredVolumes(asInFiles, deployed) };
 
   const convergence = converge(chosen.pins);
   const notBuilt = withGuests(services).filter(({ build }) => build === undefined);
@@ -294,16 +367,19 @@ async function planWithNodes(preparation: Preparation): Promise<ImagePlan> {
   });
   const facts = withDeployedDeclarations(asInFiles, read, deployed);
   observer.endWaiting();
-  const fromImages = targetWith(facts);
-  for (const service of outdated.filter((one) => !deployed.has(one.name) && convergence.findLive(one))) {
-    const paths = fromImages.imageVolumes?.get(service.name)?.join(', ');
-    if (paths)
-      note(
-        undefined,
-        `the data of ${service.name} in VOLUME ${paths} ends with its present container; the new one gets a volume`,
-      );
-  }
-  return { ...chosen, plan: await planner.plan(chosen, fromImages), facts };
+  const plan = await planner.plan(chosen, targetWith(facts));
+  return { ...chosen, plan, facts, declared: listDeclaredVolumes(asInFiles, facts), unread: inspector.unread };
+}
+
+function listDeclaredVolumes(services: Plan['services'], facts: FactsByService): Map<string, readonly string[]> {
+  return new Map(
+    services.flatMap((owner) =>
+      withGuests([owner]).map(({ name, container }) => [
+        name,
+        facts.get(owner.name)?.[container.image ?? '']?.volumes ?? [],
+      ]),
+    ),
+  );
 }
 
 function toPlannedService(service: Plan['services'][number], facts: FactsByService | undefined): PlannedService {

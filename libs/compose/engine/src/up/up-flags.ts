@@ -27,6 +27,10 @@ export interface UpOptions {
   readonly snapshot?: boolean;
   /** Ends the releases and Jobs that are under way, instead of waiting for them. */
   readonly replace?: boolean;
+  /** The names of the risks that the user accepts. */
+  readonly accept?: readonly string[];
+  /** Asks no question, and so accepts no further risk. */
+  readonly yes?: boolean;
 }
 
 export interface UpRequest extends UpOptions {

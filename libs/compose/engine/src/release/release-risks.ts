@@ -1,0 +1,156 @@
+// Collects the facts for the risks of a release, and checks them again when the release gets its turn in the queue.
+import { type Manifest, objectId } from '#compose';
+import { describeRelease, isFinished, shortAuthorName } from '#compose/releases';
+import { nameRisk, type Risk, RisksNotAcceptedError, selectUnaccepted } from '#plans';
+import { type LivePod } from '../state/pod-state';
+import { hasPods, type LiveObject, type ProjectObjects } from '../state/project-objects';
+import { gitStateOf, listRecords, type RecordContent, type ReleaseRecord } from '../state/records';
+import { type LiveRelease } from '../state/release-objects';
+import { Convergence } from '../up/convergence';
+import { type FilesContent, type GitHistory } from '../up/files-content';
+import { findGone } from '../up/gone-objects';
+import { type Content } from './content';
+import { selectChangedDataOwners } from './data-owners';
+import { formatServiceImages } from './record-release';
+import { readSecretHistory } from './secret-history';
+import {
+  type Change,
+  type DeployedCommit,
+  describeDowngrades,
+  findCommitRisks,
+  findEditRisks,
+  findRemovalRisks,
+  findRolledBackImageRisks,
+  findSecretRisks,
+  selectChangedSecrets,
+} from './undo-risks';
+
+interface LiveState {
+  readonly owned: readonly LiveObject[];
+  readonly pods: readonly LivePod[];
+}
+
+export interface ProjectState extends LiveState {
+  readonly records: readonly ReleaseRecord[];
+  /** The releases ahead in the queue count as deployed. */
+  readonly releases?: readonly LiveRelease[];
+  readonly readAuthor: () => Promise<string>;
+}
+
+/** The risks of an `up` that are known before its images are built. */
+export async function findFilesRisks(
+  objects: ProjectObjects,
+  change: { readonly wanted: readonly Manifest[]; readonly gone: readonly LiveObject[]; readonly history?: GitHistory },
+  state: ProjectState,
+): Promise<Risk[]> {
+  const { wanted, gone, history } = change;
+  const { owned: existing, records } = state;
+  // The user has asked for the removal of other files' services, with --remove-orphans.
+  const removed = gone.filter(
+    (one) =>
+      hasPods(one) &&
+      objects.isFromTheseFiles(one) &&
+      !wanted.some(({ metadata }) => metadata.name === one.metadata?.name),
+  );
+  const secrets = selectChangedSecrets({ wanted, existing });
+  const [author, earlierSecrets] = await Promise.all([
+    removed.length > 0 ? state.readAuthor() : '',
+    secrets.length > 0 ? readSecretHistory(objects, records) : [],
+  ]);
+  return [
+    ...(history ? findCommitRisks(history, listDeployedCommits(objects, { wanted, existing }, history, state)) : []),
+    ...findRemovalRisks({ removed, records, author, history }),
+    ...findEditRisks({ wanted, existing }),
+    ...findSecretRisks(secrets, earlierSecrets),
+  ];
+}
+
+/** All risks of an `up` whose images are known. */
+export async function findUpRisks(
+  objects: ProjectObjects,
+  content: FilesContent,
+  state: ProjectState,
+): Promise<Risk[]> {
+  const { services, flags, history } = content;
+  const convergence = new Convergence(objects, {
+    services,
+    existing: state.owned,
+    pins: new Map(content.pins),
+    uploads: content.uploads && new Map(content.uploads),
+    flags,
+  });
+  const workloads = services.map((service) => convergence.preview(service));
+  const change = { wanted: [...workloads, ...content.objects], gone: findGone(objects, content, state.owned), history };
+  return [
+    ...(await findFilesRisks(objects, change, state)),
+    ...findRolledBackImageRisks(workloads, state.records),
+    ...describeDowngrades(selectDowngraded(workloads, state)),
+  ];
+}
+
+export function findRollbackRisks({ manifests }: RecordContent, now: LiveState): Risk[] {
+  const secrets = selectChangedSecrets({ wanted: manifests, existing: now.owned });
+  return [
+    ...[...new Set(secrets.map(({ name }) => name))].map((name) => ({
+      name: nameRisk('old-secret', name),
+      harm: `${name} would return to its value of that release, which has been replaced since, and may have leaked`,
+      safeWay: 'To keep the present passwords and keys, add --keep-secrets',
+    })),
+    ...describeDowngrades(selectChangedDataOwners(now, manifests)),
+  ];
+}
+
+/**
+ * Other releases may have run since the author saw the plan.
+ * @throws RisksNotAcceptedError
+ */
+export async function refuseNewRisks(
+  objects: ProjectObjects,
+  content: Content,
+  now: LiveState,
+  author: string,
+): Promise<void> {
+  if (content.type !== 'files' && content.type !== 'restore') return;
+  const readAuthor = async (): Promise<string> => author;
+  const risks =
+    content.type === 'restore'
+      ? findRollbackRisks(content, now)
+      : await findUpRisks(objects, content, { ...now, records: await listRecords(objects), readAuthor });
+  const open = selectUnaccepted(risks, content.flags.accept);
+  if (open.length > 0) throw new RisksNotAcceptedError(open);
+}
+
+/** Several repositories can each deploy their own services into one project. So another one's commit counts only if its services are replaced. */
+function listDeployedCommits(
+  objects: ProjectObjects,
+  { wanted, existing }: Change,
+  history: GitHistory,
+  { records, releases = [] }: ProjectState,
+): DeployedCommit[] {
+  const ids = wanted.filter(hasPods).map(objectId);
+  const takesOver = existing.some((live) => ids.includes(objectId(live)) && !objects.sharesFileWith(live));
+  const isRelated = ({ repository = history.repository }: DeployedCommit): boolean =>
+    takesOver || repository === history.repository;
+  const recorded = records.flatMap((record) => {
+    const git = record.status === 'deployed' ? gitStateOf(record) : undefined;
+    return git === undefined
+      ? []
+      : { ...git, release: `release ${record.number} of ${shortAuthorName(record.author)}` };
+  });
+  const queued = releases
+    .filter((one) => !isFinished(one) && one.spec.cancel === undefined)
+    .flatMap((one) => (one.spec.git === undefined ? [] : { ...one.spec.git, release: describeRelease(one) }));
+  return [recorded, queued].flatMap((some) => some.findLast(isRelated) ?? []);
+}
+
+/** An older checkout, or a reverted commit, can take a database back to an image that it has left. */
+function selectDowngraded(workloads: readonly Manifest[], state: ProjectState): LiveObject[] {
+  // A dry run knows no digest of the image, so its line can be the beginning of the recorded one.
+  const findFirstRelease = (line: string): number =>
+    state.records.find(({ images }) => images.split('\n').some((one) => one === line || one.startsWith(`${line} (`)))
+      ?.number ?? Infinity;
+  return selectChangedDataOwners(state, workloads).filter((live) => {
+    const next = formatServiceImages(workloads.filter((one) => objectId(one) === objectId(live)));
+    return findFirstRelease(next) < findFirstRelease(formatServiceImages([live]));
+  });
+}
