@@ -61,7 +61,15 @@ export function addComposeCommands(root: Command): void {
 }
 
 function addCopyOptions(command: Command): Command {
+  // Both flags set one value, so the later one would win.
+  const refuseBoth = (isOriginal: boolean) => (): void => {
+    const earlier: unknown = command.optsWithGlobals()['copy'];
+    if (earlier !== undefined && (earlier === false) !== isOriginal)
+      command.error('error: --copy and --no-copy contradict each other; give only one');
+  };
   return command
+    .on('option:copy', refuseBoth(false))
+    .on('option:no-copy', refuseBoth(true))
     .option('--copy <name>', 'a copy of the project, which up creates; default: the copy in this directory', copyName)
     .option('--no-copy', 'the original, also in the directory of a copy');
 }
@@ -174,14 +182,14 @@ function addLifecycleCommands(onCluster: (name: string) => Command): void {
 
 function withReleaseOptions(command: Command): Command {
   return command
-    .option('--replace', 'on a remote cluster, end a release that is under way, instead of waiting for it')
-    .option('--no-rollback', 'on a remote cluster, do not return to the last release that worked after a failure')
-    .option('--no-snapshot', 'on a remote cluster, take no snapshot of the replicated volumes before a Job');
+    .option('--replace', 'on servers, end a release that is under way, instead of waiting for it')
+    .option('--no-rollback', 'on servers, do not return to the last release that worked after a failure')
+    .option('--no-snapshot', 'on servers, take no snapshot of the volumes before a Job or a new image of a database');
 }
 
 function addReleaseCommands(onCluster: (name: string) => Command): void {
   onCluster('releases')
-    .description('print the releases of the project on a remote cluster')
+    .description('print the releases of the project on servers')
     .addOption(new Option('--format <format>', 'the format').choices(['table', 'json']).default('table'))
     .action(async (_, command: Command) => (await import('./releases.js')).releases(optionsOf(command)));
   onCluster('cancel')
@@ -195,7 +203,8 @@ function addReleaseCommands(onCluster: (name: string) => Command): void {
     .description('return all services to the images and settings of a release; volumes keep their data')
     .argument('[release]', 'its number; default: the last deployed release before what runs now', integer(1, 1e9))
     .option('--dry-run', 'only print the plan')
-    .option('--yes', 'do not ask before a database gets its earlier image')
+    .option('--yes', 'do not ask; a risk is then refused, unless --accept names it')
+    .option('--keep-secrets', 'leave passwords and keys at their present values')
     .option('--no-jobs', 'leave the services alone that run once, such as migrations')
     .addOption(waitTimeout())
     .action(async (release: number | undefined, _, command: Command) =>
