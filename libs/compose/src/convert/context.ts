@@ -5,6 +5,7 @@ import { type Service } from '../load/keys';
 import { type Dictionary } from '../load/shapes';
 import { ComposeError, type Position, positionOf, type Note } from '../problems';
 import { type Project } from '../project';
+import { type OpenPort } from './port-openings';
 
 /** What the objects are for. */
 export interface Target {
@@ -35,12 +36,12 @@ export interface Target {
   readonly nodePaths?: Readonly<Record<string, string>>;
   /** Whether this machine is one of the cluster's servers. */
   readonly isServer?: boolean;
-  /** The ports that an earlier version has opened, and that no file has marked since. Each `port` is as `nameOpenPort` gives it. */
-  readonly unmarkedPorts?: readonly { readonly service: string; readonly port: string }[];
-  /** Whether the cluster consists of Nestor's servers, wherever the command runs. */
-  readonly hasServers?: boolean;
+  /** The ports that an earlier version has opened, and that no file has marked since. */
+  readonly unmarkedPorts?: readonly OpenPort[];
   /** Whether upstream's kubelet may run the pods, which ignores Nestor's annotations. */
   readonly hasKubelets?: boolean;
+  /** Whether a pod is known to have more than one node to run on. */
+  readonly hasSeveralNodes?: boolean;
   /** Only for a Nestor cluster on this machine. */
   readonly local?: {
     readonly podCidrs: readonly string[];

@@ -87,7 +87,7 @@ it('opens a published port to everybody but pods', () => {
 it('does not publish a port on more addresses than the file names', () => {
   const plan = convert(web('scale: 2', 'ports: ["127.0.0.1:8080:80"]'), anyCluster);
   expect(find(plan, 'Service/web-published')).toBeUndefined();
-  expect(plan.warnings).toEqual([expect.stringContaining('80 is not published')]);
+  expect(plan.warnings).toEqual([]);
 });
 
 it('lets a service without a network connect to nothing', () => {

@@ -12,6 +12,7 @@ import { nameServicesOf, podNamesOf } from './names';
 import { confinementOf, networkLabelsOf } from './networks';
 import { placementOf } from './placement';
 import { type PodMounts } from './pod-mounts';
+import { withPublicMarks } from './port-marks';
 import { publicationOf } from './ports';
 import { scheduleOf } from './schedule';
 import { podSecurityOf, userAnnotationOf } from './security';
@@ -71,7 +72,7 @@ export function planService(context: ServiceContext): ServicePlan {
   const copyPod = () => volumeCopyPodOf(context, spec, imageContents, groupClaimsOf(context));
   return {
     name: context.name,
-    workload: workloadOf(context, { metadata: podMetadataOf(context, pod, together), spec }),
+    workload: withPublicMarks(context, workloadOf(context, { metadata: podMetadataOf(context, pod, together), spec })),
     objects: [
       ...pod.objects,
       ...nameServicesOf(context),
