@@ -1,10 +1,11 @@
 /** Reads Compose files as Docker does, and converts them to Kubernetes objects. See README.md. */
 export { type Build, buildOf } from './src/convert/build';
-export { anonymousClaimName, claimNameOf } from './src/convert/claims';
+export { anonymousClaimName, claimNameOf, type ClaimSettings, claimSettingsAnnotation } from './src/convert/claims';
 export { imageOf } from './src/convert/container';
 export { isDeployed, type Manifest, type ProjectContext, ServiceContext, type Target } from './src/convert/context';
 export { convertProject, formatManifests, manifestsOf, objectId, type Plan } from './src/convert/convert-project';
 export { findUnreadableFiles } from './src/convert/file-objects';
+export { checkOneOffPorts, selectOneOffPorts } from './src/convert/port-marks';
 export { toCronJob } from './src/convert/schedule';
 export { type ServicePlan } from './src/convert/service-plan';
 export {

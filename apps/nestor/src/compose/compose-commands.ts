@@ -129,6 +129,14 @@ function addUpAndDown(onCluster: (name: string) => Command): void {
         .implies({ abortOnContainerExit: true })
         .conflicts(['detach', 'wait']),
     )
+    .addOption(
+      new Option('-w, --watch', 'then sync, restart or rebuild the services when files change').conflicts([
+        'detach',
+        'wait',
+        'abortOnContainerExit',
+        'exitCodeFrom',
+      ]),
+    )
     .option('--remove-orphans', "also remove the project's services that come from other files")
     .addOption(outputOption().conflicts(['abortOnContainerExit', 'exitCodeFrom']))
     .action(async (services: string[], _, command: Command) =>

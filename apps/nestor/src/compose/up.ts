@@ -1,7 +1,7 @@
 // The commands that start containers: `up`, `run`, `watch` and `import-volumes`.
 import { asUserError, findUnreadableFiles, loadProject, type Project } from '#compose';
 import * as engine from '#compose/engine';
-import { errorMessage } from '#machinery';
+import { errorMessage, UserError } from '#machinery';
 import { onStopSignal } from '#process';
 import { type OutputOptions, printJson, printJsonLine, reserveStandardOutput } from '#terminal';
 import {
@@ -20,13 +20,23 @@ import { formatReplicas } from './ps';
 const waitTimeout = 600;
 const forwardedSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM'] as const;
 
-export function up(named: readonly string[], options: StartOptions & engine.UpOptions & OutputOptions): Promise<void> {
+interface UpCommandOptions extends StartOptions, engine.UpOptions, OutputOptions {
+  readonly watch?: boolean;
+}
+
+export function up(named: readonly string[], options: UpCommandOptions): Promise<void> {
+  if (options.watch === true && options.build === false)
+    throw new UserError('--watch rebuilds images, so it cannot be used with --no-build');
   const isJson = options.output === 'json';
   if (isJson) reserveStandardOutput();
   const request = { ...options, named };
   const start = async (session: engine.Session, project: Project): Promise<void> => {
     const names = engine.identifyProject(session);
     const plan = await engine.confirmUp(session, project, request, async () => {
+      if (options.watch === true) {
+        const flags = { ...options, build: options.build };
+        return watchProject(session, project, { ...request, startsServices: true, flags });
+      }
       if (options.abortOnContainerExit === true)
         return exitWith(await engine.upUntilExit(session, project, { ...request, onStopSignal }));
       const summary = await engine
@@ -45,7 +55,10 @@ export function up(named: readonly string[], options: StartOptions & engine.UpOp
     });
     if (isJson && options.dryRun) printJson({ ...names, plan });
   };
-  return withStartedProject(named, options, start, (project) => engine.checkFlags(project, named, options));
+  return withStartedProject(named, options, start, (project) => {
+    engine.checkFlags(project, named, options);
+    if (options.watch === true) engine.selectWatched(project);
+  });
 }
 
 export function run(
@@ -83,20 +96,33 @@ export function watch(
   named: readonly string[],
   options: StartOptions & OutputOptions & { readonly up: boolean },
 ): Promise<void> {
-  const isJson = options.output === 'json';
-  if (isJson) reserveStandardOutput();
+  const { output, accept, up: startsServices } = options;
+  if (output === 'json') reserveStandardOutput();
+  const request = { named, output, startsServices, waitTimeout, flags: { accept } };
+  return withStartedProject(
+    named,
+    options,
+    (session, project) => watchProject(session, project, request),
+    engine.selectWatched,
+  );
+}
+
+function watchProject(
+  session: engine.Session,
+  project: Project,
+  request: OutputOptions &
+    Pick<Parameters<typeof engine.watch>[2], 'named' | 'startsServices' | 'waitTimeout' | 'flags'>,
+): Promise<void> {
+  const isJson = request.output === 'json';
   const onEvent = (event: engine.WatchEvent): void => {
     if (isJson) printJsonLine(event);
     else if (event.event === 'up') printSummary(event);
   };
   const describeError = (error: unknown): string => errorMessage(asUserError(error));
-  const request = { named, startsServices: options.up, waitTimeout, onEvent, describeError };
-  const start = (session: engine.Session, project: Project): Promise<void> => {
-    // The output of hooks must not mix with the events.
-    const reporter = isJson ? { ...session.reporter, stdout: session.reporter.stderr } : session.reporter;
-    return engine.watch({ ...session, reporter }, project, { ...request, watched: engine.selectWatched(project) });
-  };
-  return withStartedProject(named, options, start, engine.selectWatched);
+  // The output of hooks must not mix with the events.
+  const reporter = isJson ? { ...session.reporter, stdout: session.reporter.stderr } : session.reporter;
+  const watched = engine.selectWatched(project);
+  return engine.watch({ ...session, reporter }, project, { ...request, watched, onEvent, describeError });
 }
 
 export function importVolumes(named: readonly string[], options: ClusterOptions & engine.ImportOptions): Promise<void> {

@@ -26,6 +26,9 @@ interface Selection {
   readonly file?: string;
   readonly profiles?: readonly string[];
   readonly named?: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+  /** Default: a new directory, which is in no Git repository. */
+  readonly projectDirectory?: string;
 }
 
 /** The project `shop` on a cluster in memory, whose Deployments get running pods and whose Jobs complete whenever the engine pauses. */
@@ -33,6 +36,7 @@ export class Shop {
   readonly api = new FakeCluster();
   /** What the last command has reported. */
   lines: string[] = [];
+  user = 'ann';
   /** Absent: there is no terminal. */
   prompt?: Session['prompt'];
   /** What the servers' API lists as data without a claim. Absent: the cluster has no servers. */
@@ -52,7 +56,7 @@ export class Shop {
     list: async (resource, options) => this.api.client.list(this.served(resource), options),
     create: async (resource, object, options) =>
       resource.kind === 'SelfSubjectReview'
-        ? ({ status: { userInfo: { username: 'ann' } } } as never)
+        ? ({ status: { userInfo: { username: this.user } } } as never)
         : this.api.client.create(this.served(resource), object, options),
     delete: async (resource, key, options) => {
       if (resource.kind === 'Deployment') this.removePods(key.name);
@@ -71,8 +75,11 @@ export class Shop {
     },
   };
 
-  async up(content: object, { file, profiles, named = [], ...flags }: Selection & Partial<UpRequest> = {}) {
-    const session = this.open(content, { file, profiles }, (source) => {
+  async up(
+    content: object,
+    { file, profiles, env, projectDirectory, named = [], ...flags }: Selection & Partial<UpRequest> = {},
+  ) {
+    const session = this.open(content, { file, profiles, env, projectDirectory }, (source) => {
       const project = loadProject(source, named);
       return { name: project.name, files: project.files, project };
     });
@@ -131,7 +138,7 @@ export class Shop {
   /** A session with a file of this content. */
   open(
     content: object,
-    { file = 'compose.yaml', profiles }: Selection,
+    { file = 'compose.yaml', profiles, env = {}, projectDirectory }: Selection,
     find: (source: ProjectOptions) => FoundProject,
   ): Session {
     this.lines = [];
@@ -149,7 +156,7 @@ export class Shop {
     // The namespace exists and is not the project's, so `down` leaves it.
     this.api.add({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } });
     return withFiles({ [file]: JSON.stringify(content) }, (cwd) => {
-      const source = { cwd, env: {}, files: [file], profiles, note: reporter.note };
+      const source = { cwd, env, files: [file], profiles, projectDirectory, note: reporter.note };
       const { name, files, project } = find(source);
       // Each command gets a new directory, so only the name identifies a file.
       const objects = new ProjectObjects(

@@ -50,9 +50,8 @@ it('keeps only the Secrets of recent pods and of revisions, and none after down'
 });
 
 it('fails with the reason why a load balancer has no address', async () => {
-  const content = file({ scale: 2, ports: ['80:80'] });
+  const content = file({ scale: 2, ports: ['80:80'], 'x-nestor': { public: true } });
   await shop.up(content);
-  expect(shop.lines).toContainEqual(expect.stringContaining('are not published yet'));
   await shop.api.client.create(resources.events, {
     metadata: { namespace: 'shop', name: 'failed' },
     involvedObject: { uid: shop.api.get(resources.services, 'shop/db-published')?.metadata?.uid },

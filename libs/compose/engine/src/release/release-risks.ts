@@ -3,6 +3,7 @@ import { type Manifest, objectId } from '#compose';
 import { describeRelease, isFinished, shortAuthorName } from '#compose/releases';
 import { nameRisk, type Risk, RisksNotAcceptedError, selectUnaccepted } from '#plans';
 import { type LivePod } from '../state/pod-state';
+import { findNarrowedPorts, findReopenedPorts } from '../state/port-risks';
 import { hasPods, type LiveObject, type ProjectObjects } from '../state/project-objects';
 import { gitStateOf, listRecords, type RecordContent, type ReleaseRecord } from '../state/records';
 import { type LiveRelease } from '../state/release-objects';
@@ -62,6 +63,7 @@ export async function findFilesRisks(
     ...findRemovalRisks({ removed, records, author, history }),
     ...findEditRisks({ wanted, existing }),
     ...findSecretRisks(secrets, earlierSecrets),
+    ...findNarrowedPorts(existing, wanted),
   ];
 }
 
@@ -97,6 +99,8 @@ export function findRollbackRisks({ manifests }: RecordContent, now: LiveState):
       safeWay: 'To keep the present passwords and keys, add --keep-secrets',
     })),
     ...describeDowngrades(selectChangedDataOwners(now, manifests)),
+    ...findReopenedPorts(now.owned, manifests),
+    ...findNarrowedPorts(now.owned, manifests),
   ];
 }
 

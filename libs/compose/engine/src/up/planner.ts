@@ -1,11 +1,13 @@
 import { type ResourceQuota } from '#api';
 import {
+  checkOneOffPorts,
   convertProject,
   isDeployed,
   type Manifest,
   objectId,
   type Plan,
   type ProjectContext,
+  ServiceContext,
   type ServicePlan,
   type Target,
   throwAll,
@@ -66,6 +68,7 @@ export class Planner {
       throw new UserError(
         'run cannot publish ports, because the namespace forbids host ports; use kubectl port-forward',
       );
+    if (oneOff !== undefined) checkOneOffPorts(new ServiceContext({ project, target, note }, oneOff));
     let plan = convertProject({ project, note, target: { ...target, ...fromImages } });
     if (isDeployed(target)) plan = this.withSecrets(plan, imageIds);
     if (oneOff !== undefined) plan = withoutNetworkObjects(plan, oneOff);

@@ -10,6 +10,7 @@ import {
   type Target,
   toCronJob,
 } from '#compose';
+import { findUnmarkedPorts } from '#compose/ports';
 import { imageNamesOf, type Pins, readPins, uploadedImages } from '#images/pins';
 import { ApiError, ignoring, UserError } from '#machinery';
 import { type Risk } from '#plans';
@@ -274,7 +275,7 @@ async function readCluster(
   // A new copy gets the claims of its original, which may have the names of an earlier version of the files.
   const inheritsClaims = copy !== undefined && isNewCopy(existing) && emptyVolumes !== true;
   const claims = volumesByClaim(inheritsClaims ? await openOriginal(objects, copy).owned() : existing);
-  const target = { ...machine, ...limits, nodePaths, claims };
+  const target = { ...machine, ...limits, nodePaths, claims, unmarkedPorts: findUnmarkedPorts(existing) };
   const uploads =
     releases !== undefined || existing.some(readImageFacts)
       ? new Map(uploaded?.items.map(({ spec }) => [spec.image, spec.versions[0]?.id ?? '']))
