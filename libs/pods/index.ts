@@ -17,6 +17,7 @@ export { runsKubelet } from './src/node-kind';
 export { podAddresses, podAddressOf } from './src/pod-addresses';
 export { podFromTemplate } from './src/pod-from-template';
 export {
+  hasStaleStatus,
   isBeingCreated,
   isPodActive,
   isPodAvailable,
@@ -24,6 +25,7 @@ export {
   isPodTerminal,
   isPodTerminating,
   msUntilAvailable,
+  silentNodeReason,
 } from './src/pod-state';
 export { computeQosClass, hasPodLevelResources, qosClassOf } from './src/qos';
 export { containerResources, isPodLevelResource, podLimits, podRequests, type ResourceAmounts } from './src/resources';

@@ -22,6 +22,20 @@ export function isPodReady(pod: PodView): boolean {
   return isConditionTrue(pod.status, 'Ready');
 }
 
+/** The reason that the node controller gives the Ready condition of a pod that was not ready when its node fell silent. */
+export const silentNodeReason = 'NodeStatusUnknown';
+
+/**
+ * Whether the container statuses are only the last report of a node that is no longer ready. It needs no access to Nodes. As upstream,
+ * the node controller sets the Ready condition of a ready pod to False without a reason, which a node itself never does.
+ */
+export function hasStaleStatus(pod: PodView): boolean {
+  const ready = findCondition(pod.status, 'Ready');
+  if (isPodTerminal(pod) || ready?.status !== 'False') return false;
+  const wasReady = !ready.reason && pod.status?.containerStatuses?.some((one) => one.ready) === true;
+  return wasReady || ready.reason === silentNodeReason;
+}
+
 /**
  * Milliseconds until a ready pod has been ready for `minReadySeconds`: 0 if it is available, undefined if it is not ready.
  * @param now wall-clock milliseconds

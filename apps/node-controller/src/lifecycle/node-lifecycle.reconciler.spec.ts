@@ -1,6 +1,7 @@
 import { type Lease, type Node, resources } from '#api';
 import { type Bus, createInProcessBus, heartbeatSubject } from '#bus';
 import { type Registry } from '#telemetry';
+import { hasStaleStatus } from '#pods';
 import { FakeCluster, node, pod, type ReconcilerRun, startReconciler } from '#testing';
 import { NodeLifecycleReconciler } from './node-lifecycle.reconciler';
 
@@ -143,6 +144,20 @@ describe('node lifecycle', () => {
       'Normal NodeNotReady Node/n1: Node n1 status is now: NodeNotReady',
       'Warning NodeNotReady Pod/a: Node is not ready',
     ]);
+  });
+
+  it('marks the pods of a silent node that were not ready, but not those that have ended', async () => {
+    cluster.add(node('n1').ready(), pod('crashing').on('n1'), pod('new').on('n1'), pod('done').on('n1'));
+    const conditions = [{ type: 'Ready', status: 'False', reason: 'ContainersNotReady' }];
+    cluster.edit(resources.pods, 'default/crashing', (one) => (one.status = { phase: 'Running', conditions }));
+    cluster.edit(resources.pods, 'default/done', (one) => (one.status = { phase: 'Failed', conditions }));
+    const listStale = () =>
+      cluster.list(resources.pods).flatMap((one) => (hasStaleStatus(one) ? one.metadata?.name : []));
+    await start();
+    expect(listStale()).toEqual([]);
+    await pass(50_000);
+    expect(listStale()).toEqual(['crashing', 'new']);
+    expect(cluster.get(resources.pods, 'default/done')?.status?.conditions).toEqual(conditions);
   });
 
   it('marks a node Unknown when its short Lease has run out, if the Lease asks for that', async () => {

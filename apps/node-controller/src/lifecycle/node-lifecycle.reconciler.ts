@@ -29,6 +29,7 @@ import {
   keyOf,
   scaleTimeout,
 } from '#machinery';
+import { isPodTerminal, silentNodeReason } from '#pods';
 import { type Registry } from '#telemetry';
 import { type NodeControllerConfig } from '../config';
 import { AwakeClock } from './awake-clock';
@@ -269,10 +270,10 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
   }
 
   private async markPodsNotReady(node: Stored<Node>): Promise<void> {
+    const isSilent = findCondition(node.status, 'Ready')?.status === 'Unknown';
     for (const pod of this.pods.lister.byIndex(NODE, node.metadata.name)) {
-      const ready = findCondition(pod.status, 'Ready');
-      if (ready?.status !== 'True') continue;
-      const condition = { ...ready, status: 'False', lastTransitionTime: formatTime(this.clock.now()) };
+      const condition = markedReadyCondition(pod, isSilent, formatTime(this.clock.now()));
+      if (condition === undefined) continue;
       const key = { namespace: pod.metadata.namespace ?? '', name: pod.metadata.name };
       const patch = { metadata: { uid: pod.metadata.uid }, status: { conditions: [condition] } };
       try {
@@ -283,6 +284,19 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
       }
     }
   }
+}
+
+/**
+ * The Ready condition for a pod of a node that is not ready, or undefined if it needs no change. Upstream leaves a pod alone that is not
+ * ready anyway. Users who may not read Nodes would then take the last report of a silent node for the pod's present state.
+ */
+function markedReadyCondition(pod: Stored<Pod>, isSilent: boolean, now: string): object | undefined {
+  const ready = findCondition(pod.status, 'Ready');
+  if (ready?.status === 'True') return { ...ready, status: 'False', lastTransitionTime: now };
+  const isMarked = ready !== undefined && (!ready.reason || ready.reason === silentNodeReason);
+  if (!isSilent || isMarked || isPodTerminal(pod)) return undefined;
+  const message = 'The node has stopped reporting, so the state of the containers is unknown.';
+  return { type: 'Ready', lastTransitionTime: now, ...ready, status: 'False', reason: silentNodeReason, message };
 }
 
 function beatsOnBus(lease: DeepReadonly<Lease> | undefined): boolean {

@@ -2,7 +2,7 @@ import { resources, type Service } from '#api';
 import { type ObjectClient } from '#client';
 import { labelValue, oneOffLabel, projectLabel, roleLabel, serviceLabel } from '#compose';
 import { compareText, countOf, type DeepReadonly, UserError } from '#machinery';
-import { hostPortsOf } from '#pods';
+import { hasStaleStatus, hostPortsOf } from '#pods';
 import { splitDigest } from './image-facts';
 import { formatUrl, hasLocalhostName, readListener } from './localhost';
 import { splitByService } from './pod-members';
@@ -12,6 +12,7 @@ import { checkServiceNames, requireRunningPods, selectReplicas } from './replica
 import { type Session } from './session';
 
 const anyAddress = '0.0.0.0';
+const stoppedAnnotation = 'compose.nestor.dev/stopped';
 
 /** Docker has no state `unknown`, because its containers are on its own machine. */
 type ListedState = Omit<PodState, 'state'> & { readonly state: PodState['state'] | 'unknown' };
@@ -42,7 +43,7 @@ export interface Replica {
   readonly URL?: string;
 }
 
-/** The replicas of the named services, or of all. Also those that have exited. */
+/** The replicas of the named services, or of all. Also those that have exited. `withOneOffs` is `ps --all`. */
 export async function listReplicas(
   session: Session,
   named: readonly string[] = [],
@@ -63,7 +64,8 @@ export async function listReplicas(
   const oneOffs = (withOneOffs ? pods : [])
     .map((pod) => ({ pod, service: pod.metadata?.labels?.[oneOffLabel] ?? '' }))
     .filter(({ service }) => (named.length === 0 ? service !== '' : named.map(labelValue).includes(service)));
-  return [...selectReplicas(pods, named), ...oneOffs].map(({ service, pod }) => {
+  const standIns = withOneOffs ? await listStandIns(cluster.client, pods, objects) : [];
+  return [...selectReplicas([...pods, ...standIns], named), ...oneOffs].map(({ service, pod }) => {
     const state = computeListedState(pod, objects.clock.now());
     const shared = services
       .filter((one) => serviceOf(one) === serviceOf(pod) && one.spec?.ports?.[0]?.name !== 'domain')
@@ -122,7 +124,8 @@ export async function listProjects(
     namespace: options.namespace,
     labelSelector: `${projectLabel},${serviceLabel}`,
   });
-  const replicas = items
+  const standIns = options.all === true ? await listStandIns(client, items, options) : [];
+  const replicas = [...items, ...standIns]
     .flatMap(splitByService)
     .map((pod) => ({
       key: `${pod.metadata?.labels?.[projectLabel]} ${pod.metadata?.namespace}`,
@@ -138,18 +141,39 @@ export async function listProjects(
   });
 }
 
-function computeListedState(pod: LivePod, now: number): ListedState {
-  const state = podStateOf(pod, now);
-  return state.state === 'running' && hasStaleStatus(pod) ? { state: 'unknown', restarts: state.restarts } : state;
+/**
+ * An ended pod for each stopped service that has none left, so that the service is still listed. A DaemonSet deletes its pods when it stops,
+ * and a backup has no pods. The stand-in has the name of the workload.
+ */
+async function listStandIns(
+  client: ObjectClient,
+  pods: readonly LivePod[],
+  { namespace, project }: { readonly namespace?: string; readonly project?: string },
+): Promise<LivePod[]> {
+  const labelSelector = project === undefined ? projectLabel : `${projectLabel}=${labelValue(project)}`;
+  const [deployments, daemonSets] = await Promise.all([
+    client.list(resources.deployments, { namespace, labelSelector }),
+    client.list(resources.daemonSets, { namespace, labelSelector }),
+  ]);
+  return [...deployments.items, ...daemonSets.items].flatMap(({ metadata, spec }) => {
+    const standIn = {
+      metadata: { ...spec?.template.metadata, name: metadata?.name, namespace: metadata?.namespace },
+      spec: spec?.template.spec,
+      status: { phase: 'Failed', reason: 'DeadlineExceeded' },
+    };
+    const isStopped = metadata?.annotations?.[stoppedAnnotation] !== undefined && serviceOf(standIn) !== undefined;
+    const hasPod = pods.some(
+      (pod) => pod.metadata?.namespace === metadata?.namespace && serviceOf(pod) === serviceOf(standIn),
+    );
+    return isStopped && !hasPod ? [standIn] : [];
+  });
 }
 
-/**
- * Whether the container statuses are the last report of a node that is no longer ready. The node controller then sets only the pod's
- * Ready condition to False. A node that sets this condition to False itself always gives a reason.
- */
-function hasStaleStatus({ status }: LivePod): boolean {
-  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
-  return ready?.status === 'False' && !ready.reason && status?.containerStatuses?.[0]?.ready === true;
+/** An exit for good is the only report of a silent node that stays true. */
+function computeListedState(pod: LivePod, now: number): ListedState {
+  const state = podStateOf(pod, now);
+  const isUnknown = state.state !== 'exited' && (hasStaleStatus(pod) || pod.status?.phase === 'Unknown');
+  return isUnknown ? { state: 'unknown', restarts: state.restarts } : state;
 }
 
 /** Docker's text, such as `Up 5 seconds (healthy)` or `Exited (1) 2 minutes ago`, and the number of restarts. */
