@@ -13,6 +13,7 @@ export {
   type Step,
 } from './src/problem';
 export { type CrowdedWorkload, findCrowdedWorkloads, findCrowdingNotes } from './src/crowding';
+export { findStoppedProjects } from './src/compose-services';
 export { findDnsProblems } from './src/dns-records';
 export { diagnose } from './src/diagnose';
 export { classifyUnavailableApi, type ClusterProblems, problemsPath } from './src/cluster-problems';

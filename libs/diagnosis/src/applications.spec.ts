@@ -50,7 +50,7 @@ function podWithFiles(
   };
   const status = {
     phase: 'Running',
-    conditions: [{ type: 'Ready', status: state === 'ready' ? 'True' : 'False' }],
+    conditions: [{ type: 'Ready', status: 'ready' in states[state] ? 'True' : 'False' }],
     [isInit ? 'initContainerStatuses' : 'containerStatuses']: statuses,
   };
   return [object('Pod', name, { spec, status }), object('ConfigMap', name, { data: files })];

@@ -1,4 +1,5 @@
 import { appendTo, type Labels, findCondition } from '#machinery';
+import { hasStaleStatus } from '#pods';
 import { refKey, refOf } from './problem';
 import { type AnyObject, type Kind, neededResources, type Of, type Snapshot, type TlsCertificate } from './snapshot';
 
@@ -33,6 +34,8 @@ export class ClusterView {
   private readonly events = new Map<string, Of<'Event'>[]>();
   private readonly slices = new Map<string, Of<'EndpointSlice'>[]>();
   private readonly logs = new Map<string, readonly string[]>();
+  /** The keys of `logs` that are from the run before the current one. */
+  private readonly previousLogs = new Set<string>();
   private readonly listed: ReadonlySet<string>;
 
   constructor(readonly snapshot: Snapshot) {
@@ -55,7 +58,8 @@ export class ClusterView {
       const { kind = '', namespace, name = '' } = event.involvedObject;
       appendTo(this.events, refKey({ kind, namespace, name }), event);
     }
-    for (const { namespace, pod, container, lines } of snapshot.logs ?? []) {
+    for (const { namespace, pod, container, lines, previous } of snapshot.logs ?? []) {
+      if (previous) this.previousLogs.add(`${namespace}/${pod}/${container}`);
       this.logs.set(
         `${namespace}/${pod}/${container}`,
         lines.map((line) => line.slice(0, longestLine)),
@@ -120,6 +124,11 @@ export class ClusterView {
     return this.logs.get(`${namespaceOf(pod)}/${nameOf(pod)}/${container}`) ?? [];
   }
 
+  /** Empty if the log that was read is from before the container's last restart. */
+  currentLogOf(pod: Of<'Pod'>, container: string): readonly string[] {
+    return this.previousLogs.has(`${namespaceOf(pod)}/${nameOf(pod)}/${container}`) ? [] : this.logOf(pod, container);
+  }
+
   certificateIn(namespace: string, secret: string): TlsCertificate | undefined {
     return this.snapshot.certificates?.find((each) => each.namespace === namespace && each.secret === secret);
   }
@@ -130,7 +139,8 @@ export class ClusterView {
   }
 }
 
-/** Whether the node of the pod has stopped reporting. False if the snapshot lacks the node. */
+/** Whether the node of the pod has stopped reporting. If the snapshot lacks the node, the pod's own conditions have to tell. */
 export function isOnLostNode(view: ClusterView, pod: Of<'Pod'>): boolean {
-  return findCondition(view.find('Node', '', pod.spec?.nodeName ?? '')?.status, 'Ready')?.status === 'Unknown';
+  const node = view.find('Node', '', pod.spec?.nodeName ?? '');
+  return node === undefined ? hasStaleStatus(pod) : findCondition(node.status, 'Ready')?.status === 'Unknown';
 }

@@ -380,21 +380,32 @@ it('reports only the node when the pods on it fail', () => {
   ]);
 });
 
-it.each([
-  ['False', ['node-not-ready']],
-  ['True', []],
-])('judges the node by a pod with Ready=%s if it cannot read Nodes', (status, ids) => {
-  const running = pod({ ...runningFor(90), ready: true });
-  const conditions = [
-    { type: 'Ready', status },
-    { type: 'ContainersReady', status: 'True' },
-  ];
-  const objects = [
-    { ...running, status: { ...running.status, conditions } },
-    event('NodeNotReady', 'Node is not ready'),
-  ];
+it.each<[string, Partial<ContainerStatus>, object, string[]]>([
+  ['was ready', { ...runningFor(90), ready: true }, { status: 'False' }, ['node-not-ready']],
+  ['was crashing', crashing, { status: 'False', reason: 'NodeStatusUnknown' }, ['node-not-ready']],
+  ['is ready', { ...runningFor(90), ready: true }, { status: 'True' }, []],
+  ['is crashing', crashing, { status: 'False', reason: 'ContainersNotReady' }, ['container-crashes']],
+])('judges the node by a pod that %s, without Nodes and events', (_, container, ready, ids) => {
+  const last = pod(container);
+  const objects = [{ ...last, status: { ...last.status, conditions: [{ type: 'Ready', ...ready }] } }];
   const listed = neededResources.filter(({ kind }) => kind !== 'Node');
   expect(diagnose({ objects, listed, logs: [], now }).map(({ id }) => id)).toEqual(ids);
+});
+
+it.each([
+  ['9Gi', ['claim-expansion-fails']],
+  ['1024Mi', []],
+])('reports a failed expansion only while the claim of 1Gi asks for more: %s', (storage, ids) => {
+  const involvedObject = { kind: 'PersistentVolumeClaim', namespace: 'shop', name: 'data' };
+  const claim = {
+    apiVersion: 'v1',
+    kind: involvedObject.kind,
+    metadata: { namespace: 'shop', name: 'data' },
+    spec: { resources: { requests: { storage } } },
+    status: { phase: 'Bound', capacity: { storage: '1Gi' } },
+  };
+  const failure: CoreEvent = { ...event('VolumeResizeFailed', 'the pool on a is full'), involvedObject };
+  expect(idsIn([claim, failure])).toEqual(ids);
 });
 
 it('reports the finalizer that keeps a namespace from being deleted, and not the namespace', () => {

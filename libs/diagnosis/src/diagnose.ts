@@ -1,5 +1,6 @@
 import { type Problem } from './problem';
 import { withLastChange } from './changes';
+import { stoppedServiceFindings } from './compose-services';
 import { type Context, contextOf, type Finding } from './finding';
 import { rootCauses } from './root-causes';
 import { localhostNameFindings } from './localhost-name';
@@ -23,6 +24,7 @@ import { type Snapshot } from './snapshot';
 const rules: readonly ((context: Context) => Iterable<Finding>)[] = [
   nodeFindings,
   workloadFindings,
+  stoppedServiceFindings,
   storageFindings,
   serviceFindings,
   responseFindings,

@@ -3,6 +3,7 @@ import { type DeepReadonly } from '#machinery';
 import { isPodReady } from '#pods';
 import { type Evidence, formatRef, refOf } from './problem';
 import { type ClusterView, nameOf, namespaceOf } from './cluster-view';
+import { crashBehindClosedPort } from './crashed-program';
 import { type Context, type Finding, finding, quote } from './finding';
 import {
   type ContainerName,
@@ -240,6 +241,8 @@ export function closedPortFinding(context: Context, endpoint: Endpoint): Finding
     const params = { container: container.name, address: `127.0.0.1:${port}` };
     return finding('listens-on-localhost', workload.ref, params, { evidence, affected: [refOf(pod)] });
   }
+  const crash = crashBehindClosedPort(view, workload.ref, endpoint, open.length > 0);
+  if (crash !== undefined) return crash;
   if (endpoint.isStranger) {
     const params = { workload: formatRef(workload.ref), port };
     return finding('service-selects-other-pods', refOf(service), params, { field: ['spec', 'selector'], evidence });

@@ -1,4 +1,5 @@
 import { hostPortsOf, isPodReady } from '#pods';
+import { crashBehindClosedPort } from './crashed-program';
 import { type Context, type Finding, finding, quote } from './finding';
 import { hasStarted, socketEvidence, socketsOf } from './observations';
 import { formatRef, type ObjectRef, refOf } from './problem';
@@ -53,9 +54,12 @@ export function findClosedPort(
   const onTarget = sockets?.filter((socket) => socket.port === target);
   if (onTarget === undefined || onTarget.some(({ isLoopback }) => !isLoopback)) return undefined;
   const details = { evidence: socketEvidence(sockets), affected: [refOf(pod)] };
-  return onTarget.length > 0
-    ? finding('listens-on-localhost', workload, { container: container.name, address: `127.0.0.1:${target}` }, details)
-    : describeClosed(details);
+  if (onTarget.length > 0) {
+    const params = { container: container.name, address: `127.0.0.1:${target}` };
+    return finding('listens-on-localhost', workload, params, details);
+  }
+  const isListening = sockets?.some(({ isLoopback }) => !isLoopback) === true;
+  return crashBehindClosedPort(view, workload, { pod, container }, isListening) ?? describeClosed(details);
 }
 
 /** The Services that have this port as a node port, or as a port of their load balancer. */

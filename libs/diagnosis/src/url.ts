@@ -119,7 +119,9 @@ function traceOwners(snapshot: Snapshot, owners: readonly ObjectRef[], atPort: F
   const namespaces = owners.map(({ namespace = '' }) => namespace);
   const all = causesIn(contextOf(inspectingOnly(snapshot, namespaces)));
   const causes = [...new Set(owners.flatMap((owner) => causesOf(all, owner)))];
-  const isExplained = causes.some(({ id, severity }) => id === atPort?.id || severity === 'critical');
+  const isExplained = causes.some(
+    ({ id, severity }) => id === atPort?.id || id === 'compose-service-stopped' || severity === 'critical',
+  );
   return {
     route: owners.slice(0, 1),
     hops: [],

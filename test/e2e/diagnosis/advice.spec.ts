@@ -110,6 +110,23 @@ describe('the advice of nestor why', () => {
     await expectAdviceWorks(user, 'rollout-paused', 'resume-rollout');
   });
 
+  it('starts a stopped Compose service', async () => {
+    const composeService = (name: string, replicas: number, more: object) => {
+      const labels = { 'compose.nestor.dev/project': 'shop', 'compose.nestor.dev/service': name };
+      const template = { metadata: { labels }, spec: { containers: [{ name, image: 'app:1' }] } };
+      const metadata = { name, labels, annotations: { 'compose.nestor.dev/digest': '1', ...more } };
+      return object('apps/v1', 'Deployment', name, {
+        metadata,
+        spec: { replicas, selector: { matchLabels: labels }, template },
+      });
+    };
+    await cluster.apply([
+      composeService('db', 0, { 'compose.nestor.dev/stopped': '1' }),
+      composeService('web', 1, { 'compose.nestor.dev/depends-on': 'db' }),
+    ]);
+    await expectAdviceWorks(user, 'compose-service-stopped', 'start-compose-service');
+  });
+
   it('undoes a rollout whose pods take too long', async () => {
     await cluster.apply(deployment('web'));
     await cluster.waitFor('deployment/web', 'Available');

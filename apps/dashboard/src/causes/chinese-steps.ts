@@ -3,6 +3,7 @@ import { type Catalogue } from '#diagnosis';
 /** The Chinese purposes of all steps. */
 export const chineseSteps: Catalogue['steps'] = {
   'create-service-account': '创建该 ServiceAccount',
+  'start-compose-service': '启动该服务',
   'resume-rollout': '继续上线',
   'undo-rollout': '回到上一个版本',
   'delete-pod': '删除该 Pod',

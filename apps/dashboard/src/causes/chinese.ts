@@ -18,6 +18,14 @@ export const chinese: Catalogue = {
       summary: '没有 Service、Ingress 或 HTTPRoute 使用名称 {host}。',
       nextStep: '请启动其 Compose 项目，或更正名称。如果服务正在运行但没有名称，请将 x-nestor.port 设为其 HTTP 端口。',
     },
+    'compose-service-stopped': {
+      summary: '服务 {service} 已停止，而项目 {project} 的其他服务仍在运行。',
+      nextStep: '请启动它。如果项目不再需要它，请将其删除。',
+    },
+    'compose-project-stopped': {
+      summary: 'Compose 项目 {project} 已停止。',
+      nextStep: '需要时请启动它。',
+    },
     'localhost-name-stopped': {
       summary: '名称为 {host} 的服务已停止。',
       nextStep: '请在其 Compose 项目中启动该服务。',
@@ -44,7 +52,7 @@ export const chinese: Catalogue = {
       nextStep: '请在 spec.tls 中添加该主机和 TLS Secret，或改用 http://。',
     },
     'node-not-ready': {
-      summary: '节点未就绪。其上的 Pod 可能无法工作，也不会有新的 Pod 调度到此节点。',
+      summary: '节点未就绪。其上 Pod 的状态未知，也不会有新的 Pod 调度到此节点。',
       nextStep: '请检查该机器、kubelet 和容器运行时是否在运行，以及能否访问 API 服务器。',
     },
     'pod-range-used-up': {
@@ -164,6 +172,10 @@ export const chinese: Catalogue = {
     'replicated-volume-problem': {
       summary: '复制卷存在问题：{problem}。',
       nextStep: '其状况建议：{step}',
+    },
+    'claim-expansion-fails': {
+      summary: '此 PVC 扩容到 {size} 失败，容量仍为 {capacity}。',
+      nextStep: '请调低申领的存储请求，或请管理员扩大存储池或磁盘。之后扩容会自动继续。',
     },
     'claim-beyond-size': {
       summary: '此 PVC 的数据超过了其容量。磁盘将满时，向其写入的 Pod 会被停止。',
@@ -814,6 +826,10 @@ export const chinese: Catalogue = {
       summary: '节点无法创建 Pod 的沙箱或网络。',
       nextStep: '请检查节点 {node} 上的网络插件和容器运行时。',
     },
+    'program-crashed': {
+      summary: '容器“{container}”中的程序已崩溃，但容器仍在运行。',
+      nextStep: '请修正其日志指出的问题。',
+    },
     'container-crashes': {
       summary: '容器“{container}”崩溃，退出码为 {exitCode}。',
       nextStep: '请解决其日志指出的问题。',
@@ -825,6 +841,10 @@ export const chinese: Catalogue = {
     'container-exits': {
       summary: '容器“{container}”以退出码 0 结束，并被反复重启。',
       nextStep: '请让其进程保持在前台运行。对于会结束的任务，请使用 Job。',
+    },
+    'container-ended': {
+      summary: '容器“{container}”已以退出码 0 结束，其重启策略不会再次启动它。',
+      nextStep: '如果它是服务器，请重新启动它，并让其进程保持在前台运行。如果它本应结束，请设置 restart: "no"。',
     },
     'claim-not-mounted': {
       summary: '没有容器挂载持久卷“{volume}”，因此其中不会保存任何数据。',
@@ -930,7 +950,7 @@ export const chinese: Catalogue = {
     },
     'job-deadline-exceeded': {
       summary: 'Job 在达到 {seconds} 秒的 activeDeadlineSeconds 后被停止。',
-      nextStep: '请延长期限，或查明 Job 缓慢的原因。',
+      nextStep: '请查明 Job 缓慢的原因，或延长期限（在 Compose 文件中为 x-nestor.max_duration）。',
     },
     'job-failed': {
       summary: 'Job 已失败：{reason}。',
@@ -942,7 +962,8 @@ export const chinese: Catalogue = {
     },
     'cronjob-blocked': {
       summary: 'CronJob 跳过了运行：Job“{job}”尚未结束，且 concurrencyPolicy 为 Forbid。',
-      nextStep: '请查明该 Job 为何挂起并删除它。可设置 activeDeadlineSeconds 来限制运行时长。',
+      nextStep:
+        '请查明该 Job 为何挂起并删除它。要限制运行时长，可设置 activeDeadlineSeconds，或在 Compose 文件中设置 x-nestor.max_duration。',
     },
     'rollout-paused': {
       summary: 'Deployment 已暂停，因此其更改不会发布。',

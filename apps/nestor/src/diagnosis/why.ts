@@ -42,8 +42,11 @@ export function why(words: readonly string[], options: WhyOptions, command: Comm
       const inspector = options.inspect ? inspectorFor(access) : undefined;
       const inspectionMs = options.inspectTime && options.inspectTime * 1000;
       const report = await new Inquiry(client, scope, { inspector, inspectionMs, clusterProblems }).answer(question);
-      if (options.output === 'json') printJson(report);
+      const isComplete = !report.unread.some(isFailedRead);
+      if (options.output === 'json') printJson({ ...report, isComplete });
       else printReport(report, await readerOfAccess(access, options, [...report.causes, ...(report.notes ?? [])]));
+      if (report.causes.length === 0 && !isComplete)
+        throw new UserError('some reads have failed, so it is unknown whether there is a problem; try again');
       return report.causes.length;
     } catch (error) {
       if (hasReason(error, 'Unauthorized'))
@@ -73,10 +76,10 @@ function printReport(report: Report, reader: Reader): void {
   if (notes.length > 0) console.log(`${formatProblems(notes, { label: 'NOTE', reader })}\n`);
   const last = steps.at(-1);
   if (last?.result === 'failed') console.log(`The connection stops at: ${last.name}.`);
+  else if (causes.length === 0 && unread.some(isFailedRead))
+    console.log('The state is unknown: some reads have failed, and the others show no cause.');
   else if (causes.length === 0 && rows.some(({ result }) => result !== 'ok'))
     console.log('No problems found in the steps that could be checked.');
-  else if (causes.length === 0 && unread.some(isFailedRead))
-    console.log('No problems found in what could be read. Some reads have failed, which may hide a problem.');
   else console.log(causes.length === 0 ? 'No problems found.' : `${countOf(causes.length, 'cause')} found.`);
   if (causes.length === 0) console.log(formatChecked(checked));
   for (const line of unreadLines(unread)) console.error(terminalText(line));

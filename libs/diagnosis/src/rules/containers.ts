@@ -1,4 +1,7 @@
+import { staysExited } from '#pods';
 import { type ClusterView } from '../cluster-view';
+import { runningDependentsOf } from '../compose-services';
+import { crashedProgramProblem, failedRunOf } from '../crashed-program';
 import { type Context, problem, quote, type RuleResult } from '../finding';
 import { wordsOf } from '../settings';
 import { type ContainerInPod, logParams } from './container-in-pod';
@@ -27,10 +30,27 @@ export function containerProblem(context: Context, subject: ContainerInPod): Rul
   const { state = {} } = subject.status;
   if (state.running !== undefined) return runningProblem(context, subject, state.running.startedAt);
   if (state.terminated === undefined) return waitingProblem(context, subject);
-  const isMeantToEnd = subject.isInit || (subject.pod.spec?.restartPolicy ?? 'Always') !== 'Always';
   const isSidecarOfEndedPod = subject.container.restartPolicy === 'Always' && subject.pod.status?.phase === 'Failed';
-  if ((state.terminated.exitCode === 0 && isMeantToEnd) || isSidecarOfEndedPod) return undefined;
-  return terminationProblem(context, subject, state.terminated);
+  const { exitCode } = state.terminated;
+  if ((exitCode === 0 && isMeantToEnd(subject)) || isSidecarOfEndedPod) return undefined;
+  const ended = terminationProblem(context, subject, state.terminated);
+  const hasFinished = ended.id === 'container-exits' && staysExited(subject.pod.metadata?.annotations, exitCode);
+  return hasFinished ? finishedProblem(context, subject, ended) : ended;
+}
+
+/** An ordinary container may have a restart policy of its own. */
+function isMeantToEnd({ pod, container, field, isInit }: ContainerInPod): boolean {
+  const ownPolicy = field[0] === 'containers' ? container.restartPolicy : undefined;
+  return isInit || (ownPolicy ?? pod.spec?.restartPolicy ?? 'Always') !== 'Always';
+}
+
+/** A Compose service that has ended with 0 for good is a problem only if something expects it to serve. */
+function finishedProblem(context: Context, subject: ContainerInPod, ended: RuleResult): RuleResult | undefined {
+  const { container, workload } = subject;
+  const { evidence, since } = ended;
+  const affected = runningDependentsOf(context, workload).map(({ ref }) => ref);
+  if (affected.length === 0 && !container.ports?.length) return undefined;
+  return problem('container-ended', { container: container.name }, { severity: 'warning', affected, evidence, since });
 }
 
 function waitingProblem(context: Context, subject: ContainerInPod): RuleResult | undefined {
@@ -72,10 +92,21 @@ function runningProblem(
     const isRecycled = ended?.id === 'container-exits' && secondsRun(last) >= recycleSeconds;
     if (ended !== undefined && !isRecycled) return ended;
   }
+  const failedRun = failedRunOf(view, subject);
+  if (failedRun !== undefined) return failedRunProblem(context, subject, failedRun);
   const lines = view.logOf(pod, container.name);
   const found = isInit ? initProblem(context, subject, lines) : probeProblem(context, subject, lines);
   if (found === undefined) return status.ready ? readyContainerProblem(context, subject) : undefined;
   return { ...found, evidence: [...(found.evidence ?? []), ...logEvidence(lines)] };
+}
+
+/** Why the program has crashed in a container that its watcher keeps running. */
+function failedRunProblem(context: Context, subject: ContainerInPod, run: readonly string[]): RuleResult {
+  const crash = crashedProgramProblem(subject, run);
+  const lines = lastWords(run.slice(0, -1));
+  const found =
+    problemInLog(context.view, lines, subject)?.found ?? loggedDependencyProblem(context, subject, lines, crash);
+  return { ...found, evidence: [...new Set([...(found.evidence ?? []), ...(crash.evidence ?? [])])] };
 }
 
 function probeProblem(context: Context, subject: ContainerInPod, lines: readonly string[]): RuleResult | undefined {

@@ -22,7 +22,7 @@ import { blockedAtAddress, blockedAtService } from './blocked-connections';
 import { type ContainerInPod } from './container-in-pod';
 import { decisiveLine } from './log-lines';
 import { dnsBlockedFinding, hasDnsOnNodes } from './network-policies';
-import { hasReadyEndpoints, staysEmpty } from './services';
+import { emptyServiceFinding, hasReadyEndpoints, staysEmpty } from './services';
 
 /** A problem of a client. If it has an `object`, the mistake is there and not in the client. */
 type ClientProblem = RuleResult & Partial<Finding>;
@@ -183,7 +183,7 @@ function addressProblem(
   }
   const service = serviceAt(view, workload.namespace, host);
   if (service === undefined) return blockedAtAddress(context, workload, { host, port });
-  if (staysEmpty(context, service)) return finding('service-without-endpoints', refOf(service), {});
+  if (staysEmpty(context, service)) return emptyServiceFinding(context, service);
   const used = usedPort(service, port);
   const endpoint = used && endpointOf(context, service, used);
   return (

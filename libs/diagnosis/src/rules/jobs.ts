@@ -1,6 +1,7 @@
 import { controllerOf, findCondition, isConditionTrue } from '#machinery';
 import { type ProblemId, refOf } from '../problem';
 import { type ClusterView, nameOf, timeOfEvent } from '../cluster-view';
+import { stoppedAnnotation } from '../compose-services';
 import { finding, type Finding, fromCondition, quote, type RuleResult } from '../finding';
 import { wordsOf } from '../settings';
 import { type Of } from '../snapshot';
@@ -30,10 +31,8 @@ const lasting: ReadonlySet<ProblemId> = new Set([
 const sidecarSeconds = 30;
 /** A run may take longer than its interval now and then. */
 const toleratedSkips = 2;
-/** `nestor compose stop` and `cancel` end a Job's pods, which Kubernetes counts as a failure. */
-const stoppedAnnotation = 'compose.nestor.dev/stopped';
 
-/** The Jobs of a workload since its last success, without those that were stopped on purpose. */
+/** The Jobs of a workload since its last success, without those that were stopped on purpose, which Kubernetes counts as a failure. */
 function openJobs({ controllers }: Workload): Of<'Job'>[] {
   const jobs = controllers
     .filter((controller) => isKind(controller, 'Job'))
@@ -56,6 +55,8 @@ export function batchFilter(workload: Workload): (pod: Of<'Pod'>, found: RuleRes
     if (job === undefined) return workload.controllers.length === 0;
     const failure = failureOf(job);
     if (failure !== undefined) return failure.reason !== 'DeadlineExceeded';
+    // These are problems of the pod's node, whichever attempt the pod is.
+    if (id === 'node-not-ready' || id === 'pod-stuck') return true;
     const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
     const restarts = Math.max(0, ...statuses.map(({ restartCount }) => restartCount));
     const isAttempt =

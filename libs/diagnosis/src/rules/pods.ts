@@ -1,5 +1,5 @@
 import { findCondition, isConditionTrue } from '#machinery';
-import { deadlineGraceAnnotation } from '#pods';
+import { deadlineGraceAnnotation, hasStaleStatus } from '#pods';
 import { supersededMark } from '#volumes';
 import { refOf } from '../problem';
 import { type ClusterView, timeOfEvent } from '../cluster-view';
@@ -32,10 +32,11 @@ export function podProblems(context: Context, workload: Workload, pod: Of<'Pod'>
   if (phase !== 'Failed' && node !== undefined && !isConditionTrue(node.status, 'Ready')) {
     return ofPod(problem('pod-stuck', { node: pod.spec.nodeName }, { symptomOf: refOf(node), isOnlySymptom: true }));
   }
-  // For callers who may not read Nodes: when a node is lost, the node controller sets its pods' Ready to False, and leaves ContainersReady.
-  const [lost] = node === undefined ? view.eventsOf(pod, 'NodeNotReady') : [];
-  if (lost !== undefined && !isConditionTrue(pod.status, 'Ready') && isConditionTrue(pod.status, 'ContainersReady'))
-    return ofPod(problem('node-not-ready', {}, { evidence: quote('event', `${pod.spec.nodeName}: ${lost.message}`) }));
+  // The caller may not read Nodes, or that read has failed.
+  if (node === undefined && hasStaleStatus(pod)) {
+    const evidence = quote('status', `its node ${pod.spec.nodeName} is not ready`);
+    return ofPod(problem('node-not-ready', {}, { evidence }));
+  }
   const problems = new Map<string, RuleResult>();
   for (const subject of containersInPod(workload, pod)) {
     const found = containerProblem(context, subject);

@@ -10,7 +10,7 @@ import { findServicePort } from '../ports';
 import { type AnyObject, type Of } from '../snapshot';
 import { byAge, isBatch } from '../workloads';
 import { portMissing } from './dependencies';
-import { staysEmpty } from './services';
+import { emptyServiceFinding, staysEmpty } from './services';
 
 /** cert-manager needs about this long to issue a certificate. */
 const issuingSeconds = 300;
@@ -53,7 +53,7 @@ function* emptyBackends(context: Context): Iterable<Finding> {
       !isScaledDownOnPurpose(context, service) &&
       view.isOlderThan(service.metadata?.creationTimestamp, endpointSeconds)
     )
-      yield finding('service-without-endpoints', refOf(service), {}, { severity: 'warning' });
+      yield { ...emptyServiceFinding(context, service), severity: 'warning' };
   }
 }
 

@@ -1,7 +1,8 @@
 import { controllerOf, type Labels } from '#machinery';
 import { formatRef, refOf } from '../problem';
 import { type ClusterView, formatLabels, maximumHintCandidates, nameOf, namespaceOf } from '../cluster-view';
-import { type Context, type Finding, problem, quote, type RuleResult } from '../finding';
+import { isStoppedService } from '../compose-services';
+import { type Context, type Finding, finding, problem, quote, type RuleResult } from '../finding';
 import { likelyName, nearName, nearSelector } from '../near-names';
 import { endpointOf, listensOn, socketsOf } from '../observations';
 import {
@@ -38,6 +39,12 @@ export function staysEmpty({ view, workloads }: Context, service: Of<'Service'>)
   const servers = workloads.selectedBy(namespaceOf(service), selector);
   const isScaledToZero = servers.length > 0 && servers.every(({ wantsPods }) => !wantsPods);
   return (isScaledToZero || Object.keys(selector).length === 0) && hasReadyEndpoints(view, service) === false;
+}
+
+/** For a Service that stays empty. If that is because a Compose service is stopped, the finding is a symptom. */
+export function emptyServiceFinding({ workloads }: Context, service: Of<'Service'>): Finding {
+  const stopped = workloads.selectedBy(namespaceOf(service), service.spec?.selector).find(isStoppedService);
+  return finding('service-without-endpoints', refOf(service), {}, { symptomOf: stopped?.ref });
 }
 
 export function* serviceFindings(context: Context): Iterable<Finding> {

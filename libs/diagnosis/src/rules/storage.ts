@@ -9,7 +9,7 @@ import {
   localPath,
   volumeAnnotations,
 } from '#volumes';
-import { replicated } from '#volumes/replicated';
+import { replicated, storageBytes } from '#volumes/replicated';
 import { refOf } from '../problem';
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
 import { type Context, type Finding, fromCondition, problem, quote, type RuleResult } from '../finding';
@@ -29,9 +29,9 @@ export function* storageFindings({ view, workloads }: Context): Iterable<Finding
     const found = claim.metadata?.deletionTimestamp
       ? deletionProblem(view, claim, pods)
       : claimProblem(view, claim, pods.length > 0);
-    if (found === undefined) continue;
     const owners = pods.flatMap((pod) => workloads.of(refOf(pod))?.ref ?? []);
-    yield { ...found, object: refOf(claim), affected: [...owners, ...pods.map(refOf)] };
+    for (const each of [found, expansionProblem(view, claim)])
+      if (each !== undefined) yield { ...each, object: refOf(claim), affected: [...owners, ...pods.map(refOf)] };
   }
   for (const snapshot of view.all('VolumeSnapshot')) {
     const { readyToUse, error } = snapshot.status ?? {};
@@ -67,6 +67,22 @@ function claimProblem(view: ClusterView, claim: Claim, isUsed: boolean): RuleRes
     ? namedVolumeProblem(view, claim, claim.spec.volumeName)
     : classProblem(view, claim, isUsed, event);
   return found && { since: claim.metadata?.creationTimestamp, ...found, evidence: quote('event', event?.message) };
+}
+
+/** Nestor's provisioner repeats an event while it lacks the room. CSI drivers also set a condition. */
+function expansionProblem(view: ClusterView, claim: Claim): RuleResult | undefined {
+  const size = claim.spec?.resources?.requests?.['storage'];
+  const capacity = claim.status?.capacity?.['storage'];
+  if (size === undefined || capacity === undefined || claim.metadata?.deletionTimestamp !== undefined) return undefined;
+  if (storageBytes(size) <= storageBytes(capacity)) return undefined;
+  const failure =
+    findCondition(claim.status, 'ControllerResizeError') ??
+    findCondition(claim.status, 'NodeResizeError') ??
+    view.eventsOf(claim, 'VolumeResizeFailed')[0];
+  if (failure === undefined) return undefined;
+  const field = ['spec', 'resources', 'requests', 'storage'];
+  const evidence = quote('event', failure.message);
+  return problem('claim-expansion-fails', { size, capacity }, { severity: 'warning', field, evidence });
 }
 
 function replicationProblem({ status }: Claim): RuleResult | undefined {

@@ -15,6 +15,15 @@ export const englishCauses = {
     nextStep:
       'Start its Compose project, or correct the name. If the service runs without a name, set x-nestor.port to its HTTP port.',
   },
+  'compose-service-stopped': {
+    summary: 'The service {service} is stopped, while other services of the project {project} run.',
+    nextStep: 'Start it. If the project no longer needs it, remove it.',
+    steps: ['start-compose-service'],
+  },
+  'compose-project-stopped': {
+    summary: 'The Compose project {project} is stopped.',
+    nextStep: 'Start it when you need it.',
+  },
   'localhost-name-stopped': {
     summary: 'The service with the name {host} is stopped.',
     nextStep: 'Start the service in its Compose project.',
@@ -44,7 +53,7 @@ export const englishCauses = {
 
   // Nodes
   'node-not-ready': {
-    summary: 'The node is not ready. Its pods may not work, and it gets no new ones.',
+    summary: 'The node is not ready. The state of its pods is unknown, and it gets no new ones.',
     nextStep: 'Check that the machine, its kubelet and its container runtime run, and reach the API server.',
     steps: ['restart-service', 'delete-node'],
   },
@@ -185,6 +194,11 @@ export const englishCauses = {
   'replicated-volume-problem': {
     summary: 'The replicated volume has a problem: {problem}.',
     nextStep: 'Its condition advises: {step}',
+  },
+  'claim-expansion-fails': {
+    summary: 'The expansion of the claim to {size} has failed, so it still has {capacity}.',
+    nextStep:
+      "Lower the claim's storage request, or have an administrator enlarge the pools or disks. The expansion then goes on by itself.",
   },
   'claim-beyond-size': {
     summary:
@@ -892,6 +906,10 @@ export const englishCauses = {
     summary: 'The node cannot create the sandbox or network of the pod.',
     nextStep: 'Check the network plugin and the container runtime on node {node}.',
   },
+  'program-crashed': {
+    summary: 'The program in container "{container}" has crashed, although the container keeps running.',
+    nextStep: 'Correct what its log names.',
+  },
   'container-crashes': {
     summary: 'Container "{container}" crashes with exit code {exitCode}.',
     nextStep: 'Correct what its log names.',
@@ -905,6 +923,11 @@ export const englishCauses = {
   'container-exits': {
     summary: 'Container "{container}" exits with code 0, and is restarted again and again.',
     nextStep: 'Keep its process in the foreground. For work that ends, use a Job.',
+  },
+  'container-ended': {
+    summary: 'Container "{container}" has ended with code 0, and its restart policy does not start it again.',
+    nextStep:
+      'If it is a server, start it again, and keep its process in the foreground. If it is meant to end, set restart: "no".',
   },
   'claim-not-mounted': {
     summary: 'No container mounts the persistent volume "{volume}", so nothing is stored in it.',
@@ -1022,7 +1045,7 @@ export const englishCauses = {
   },
   'job-deadline-exceeded': {
     summary: 'The Job was stopped after its activeDeadlineSeconds of {seconds} s.',
-    nextStep: 'Raise the deadline, or find out why the Job is slow.',
+    nextStep: 'Find out why the Job is slow, or raise the deadline. In a Compose file that is x-nestor.max_duration.',
   },
   'job-failed': {
     summary: 'The Job has failed: {reason}.',
@@ -1034,7 +1057,8 @@ export const englishCauses = {
   },
   'cronjob-blocked': {
     summary: 'The CronJob skips its runs, because Job "{job}" has not finished and concurrencyPolicy is Forbid.',
-    nextStep: 'Find out why the Job hangs, and delete it. Set activeDeadlineSeconds to limit a run.',
+    nextStep:
+      'Find out why the Job hangs, and delete it. To limit a run, set activeDeadlineSeconds, or x-nestor.max_duration in a Compose file.',
   },
   'rollout-paused': {
     summary: 'The Deployment is paused, so its changes are not rolled out.',

@@ -45,6 +45,12 @@ export const stepDefinitions = {
     runsOn: 'api',
     needs: inNamespace('create', '', 'serviceaccounts'),
   },
+  'start-compose-service': {
+    purpose: 'Start the service',
+    command: 'nestor compose start {service} --project-name {project} --namespace {namespace}',
+    runsOn: 'api',
+    needs: inNamespace('patch', 'apps', 'deployments'),
+  },
   'resume-rollout': {
     purpose: 'Resume the rollout',
     command: 'kubectl rollout resume deployment/{name} -n {namespace}',

@@ -4,6 +4,7 @@ import {
   type ConnectionTrace,
   diagnose,
   findCrowdingNotes,
+  findStoppedProjects,
   formatRef,
   type Hop,
   isOutage,
@@ -35,7 +36,7 @@ import { type Target, TargetResolver } from './targets';
 /** What `nestor why` prints, also as JSON. */
 export interface Report extends Coverage {
   readonly causes: readonly Problem[];
-  /** Risks for workloads that work now. They do not change the exit code. */
+  /** Stopped projects, and risks for workloads that work now. They do not change the exit code. */
   readonly notes?: readonly Problem[];
   /** For a name without a kind: the objects that have it. */
   readonly subjects?: readonly ObjectRef[];
@@ -114,7 +115,7 @@ export class Inquiry {
     const { causes, ...coverage } = await this.analyze(snapshot, (known) => ({ causes: diagnose(known) }));
     const isRelevant = (cause: Problem): boolean =>
       name === undefined || causesOf([cause], { kind: 'Namespace', name }).length > 0;
-    const report = { causes: causes.filter(isRelevant), notes: findCrowdingNotes(snapshot), ...coverage };
+    const report = { causes: causes.filter(isRelevant), notes: findNotes(snapshot), ...coverage };
     return this.addClusterProblems(report, isRelevant);
   }
 
@@ -169,7 +170,7 @@ export class Inquiry {
     const whole = { ...snapshot, objects: [...snapshot.objects, ...others] };
     const { causes, ...coverage } = await this.analyze(whole, (known) => ({ causes: diagnose(known) }));
     const isRelevant = (cause: Problem): boolean => objects.some((one) => causesOf([cause], subjectOf(one)).length > 0);
-    const notes = findCrowdingNotes(snapshot).filter(isRelevant);
+    const notes = findNotes(snapshot).filter(isRelevant);
     return this.addClusterProblems({ causes: causes.filter(isRelevant), notes, ...coverage }, isRelevant);
   }
 
@@ -262,6 +263,10 @@ export function mergeRelevantProblems(
     (problem) => isOutage(problem) || isRelevant(problem) || subjects.has(refKey(problem.object)),
   );
   return mergeProblems(relevant, diagnosed);
+}
+
+function findNotes(snapshot: Snapshot): Problem[] {
+  return [...findStoppedProjects(snapshot), ...findCrowdingNotes(snapshot)];
 }
 
 /** The causes of a ReplicaSet are reported in its Deployment, and the causes of a Job in its CronJob. */

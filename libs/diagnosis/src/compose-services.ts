@@ -1,0 +1,84 @@
+// What the workloads of a Compose project say about its services: which are stopped, and which need each other.
+import { isConditionTrue } from '#machinery';
+import { isPodActive } from '#pods';
+import { type Context, contextOf, type Finding, finding, quote } from './finding';
+import { type Problem } from './problem';
+import { toCause } from './root-causes';
+import { type Snapshot } from './snapshot';
+import { isKind, type Workload } from './workloads';
+
+const projectLabel = 'compose.nestor.dev/project';
+const serviceLabel = 'compose.nestor.dev/service';
+/** On pods that are no replicas of their service, such as port forwarders. */
+const roleLabel = 'compose.nestor.dev/role';
+const dependsOnAnnotation = 'compose.nestor.dev/depends-on';
+/** `nestor compose stop`, `kill` and `cancel` set it. */
+export const stoppedAnnotation = 'compose.nestor.dev/stopped';
+/** On a Job of a release that has failed or was rolled back. */
+const withdrawnAnnotation = 'compose.nestor.dev/withdrawn';
+
+function isService({ labels }: Workload): boolean {
+  return projectLabel in labels && serviceLabel in labels && !(roleLabel in labels);
+}
+
+function annotationsOf({ controllers: [controller] }: Workload): Readonly<Record<string, string>> {
+  return controller?.metadata?.annotations ?? {};
+}
+
+/** Whether the workload is a service that would run if nobody had stopped it. */
+export function isStoppedService(workload: Workload): boolean {
+  const [controller] = workload.controllers;
+  const annotations = annotationsOf(workload);
+  if (controller === undefined || controller.metadata?.deletionTimestamp !== undefined) return false;
+  const hasCompleted = isKind(controller, 'Job') && isConditionTrue(controller.status, 'Complete');
+  const isOver = hasCompleted || withdrawnAnnotation in annotations;
+  return isService(workload) && stoppedAnnotation in annotations && !isOver;
+}
+
+/** The services of the same project that are not stopped, and have a pod. */
+function runningSiblingsOf({ workloads }: Context, workload: Workload): Workload[] {
+  return workloads
+    .within(workload.namespace)
+    .filter((other) => other !== workload && other.labels[projectLabel] === workload.labels[projectLabel])
+    .filter((other) => isService(other) && !isStoppedService(other) && other.pods.some(isPodActive));
+}
+
+/** The running services that name this one in `depends_on`. */
+export function runningDependentsOf(context: Context, workload: Workload): Workload[] {
+  if (!isService(workload)) return [];
+  return runningSiblingsOf(context, workload).filter((other) =>
+    annotationsOf(other)
+      [dependsOnAnnotation]?.split(',')
+      .includes(workload.labels[serviceLabel] ?? ''),
+  );
+}
+
+/** The services that are stopped while others of their project run. */
+export function* stoppedServiceFindings(context: Context): Iterable<Finding> {
+  for (const workload of context.workloads.all.filter(isStoppedService)) {
+    if (runningSiblingsOf(context, workload).length === 0) continue;
+    const { ref, labels, namespace } = workload;
+    const dependents = runningDependentsOf(context, workload);
+    const params = { service: labels[serviceLabel] ?? '', project: labels[projectLabel] ?? '', namespace };
+    yield finding('compose-service-stopped', ref, params, {
+      severity: dependents.length > 0 ? 'critical' : 'warning',
+      evidence: quote('spec', ...dependents.map((one) => `${one.labels[serviceLabel]} depends on ${params.service}`)),
+      affected: dependents.map((one) => one.ref),
+    });
+  }
+}
+
+/** One note for each project that is stopped as a whole. Nothing suffers from that, so `diagnose` leaves it out. */
+export function findStoppedProjects(snapshot: Snapshot): Problem[] {
+  const context = contextOf(snapshot);
+  const stopped = context.workloads.all.filter(
+    (workload) => isStoppedService(workload) && runningSiblingsOf(context, workload).length === 0,
+  );
+  const projects = Map.groupBy(stopped, ({ namespace, labels }) => `${namespace}/${labels[projectLabel]}`);
+  return [...projects].map(([key, services]) => {
+    const [namespace = '', project = ''] = key.split('/');
+    const ref = { apiVersion: 'v1', kind: 'Namespace', name: namespace };
+    const details = { severity: 'warning', affected: services.map((one) => one.ref) } as const;
+    return toCause(finding('compose-project-stopped', ref, { project }, details));
+  });
+}
