@@ -211,10 +211,13 @@ describe('actions of the dashboard', () => {
       .getByRole('button')
       .click();
     await dialog.getByLabel('Name').fill('TOKEN');
-    await dialog.getByLabel('New value').fill('new-password');
+    await dialog.getByLabel('New value').fill('new-password\nsecond line');
+    expect(await page.evaluate(`getComputedStyle(document.querySelector('dialog textarea')).webkitTextSecurity`)).toBe(
+      'disc',
+    );
     await deploy('added variable: TOKEN');
     const secret = await read('deployment/web', '..env[0].valueFrom.secretKeyRef.name');
-    expect(atob(await read(`secret/${secret}`, '.data.TOKEN'))).toBe('new-password');
+    expect(atob(await read(`secret/${secret}`, '.data.TOKEN'))).toBe('new-password\nsecond line');
     await rowOf('Releases', /^#2 set web TOKEN.*Current/).waitFor();
     // A copy of the table gets an age that is wider than its heading, and as little room as long commits and images leave.
     const linesOfAge = await page.evaluate(`{
@@ -482,6 +485,41 @@ describe('actions of the dashboard', () => {
     await dialog.getByRole('button', { name: 'Restart' }).click();
     await dialog.getByRole('row', { name: /default\/web Not allowed.*cannot patch resource/ }).waitFor();
     await visitor.context().close();
+  });
+
+  it('creates a Secret with a pasted certificate, in the namespace of the top menu', async () => {
+    const certificate = '-----BEGIN CERTIFICATE-----\nMIIB+/Zz\nc2VjcmV0MTI=\n-----END CERTIFICATE-----\n';
+    const chooseNamespace = async (name: string): Promise<void> => {
+      await page.locator('#namespace').click();
+      await page.getByRole('option', { name, exact: true }).click();
+    };
+    await visit('/create?what=secret');
+    await page.getByLabel('Name', { exact: true }).fill('pasted');
+    await page.getByLabel('Data').fill('A=1\n\nA=2');
+    await button('Create').click();
+    await page.getByText('Line 3: this key already has a value').waitFor();
+    await page.getByLabel('Data').fill(`tls.crt=${certificate}# note\nexport B = "2"`);
+    await chooseNamespace('kube-public');
+    await button('Create').click();
+    await page.waitForURL(/secrets\/kube-public\/pasted/);
+    await chooseNamespace('All namespaces');
+    const data = await lab.cluster.kubectl('get', '-n', 'kube-public', 'secret/pasted', '-o', 'jsonpath={.data}');
+    expect(JSON.parse(data)).toEqual({ 'tls.crt': btoa(certificate), B: btoa('2') });
+  });
+
+  it("refuses a plain value in the data of a Secret's YAML, and stores it from stringData", async () => {
+    await lab.cluster.kubectl('create', 'secret', 'generic', 'login', '--from-literal=password=old');
+    await visit('/resources/secrets/default/login/yaml');
+    const review = async (field: string): Promise<void> => {
+      const secret = `{ apiVersion: v1, kind: Secret, metadata: { name: login, namespace: default },\n${field}: { password: newpassword1 } }`;
+      await page.locator('.cm-content').fill(secret);
+      await button('Review changes').click();
+    };
+    await review('data');
+    await page.getByRole('alert').getByText('Line 2: data.password This is not the base64 of a text').waitFor();
+    await review('stringData');
+    await inDialog('Apply').click();
+    await until('secret/login', '.data.password', btoa('newpassword1'));
   });
 
   it('explains which permission is missing', async () => {

@@ -300,6 +300,36 @@ describe('the states of servers in the dashboard', () => {
     expect(await page.getByRole('dialog').getByRole('alert').textContent()).toContain('1GB is not a size');
   });
 
+  it('shows in the dialog and on the page that an expansion has failed', async () => {
+    const { cluster } = lab;
+    const claim = `{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: full },
+      spec: { accessModes: [ReadWriteOnce], storageClassName: pool, volumeName: full, resources: { requests: { storage: 1Gi } } } }`;
+    const objects = [
+      '{ apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: { name: pool }, provisioner: pool.test, allowVolumeExpansion: true }',
+      `{ apiVersion: v1, kind: PersistentVolume, metadata: { name: full },
+        spec: { accessModes: [ReadWriteOnce], storageClassName: pool, capacity: { storage: 1Gi }, csi: { driver: pool.test, volumeHandle: full } } }`,
+      claim,
+    ];
+    await cluster.kubectlWith(objects.map((one) => `---\n${one}\n`).join(''), 'create', '-f', '-');
+    await cluster.kubectl('wait', 'pvc/full', '--for=jsonpath={.status.phase}=Bound');
+    await serve({ volumes: { items: [{ ...volumes.items[3], claim: 'default/full' }], unclaimed: [] } });
+    await lab.navigate(page, '/volumes?claim=default/full');
+    await button('Expand').click();
+    await page.getByLabel('Size').fill('9Gi');
+    await page.keyboard.press('Enter');
+    await cluster.kubectl('wait', 'pvc/full', '--for=jsonpath={.spec.resources.requests.storage}=9Gi');
+    // The test plays the provisioner.
+    const uid = await cluster.kubectl('get', 'pvc/full', '-o', 'jsonpath={.metadata.uid}');
+    const involvedObject = { kind: 'PersistentVolumeClaim', namespace: 'default', name: 'full', uid };
+    const failure = { type: 'Warning', reason: 'VolumeResizeFailed', message: 'the pool is full', involvedObject };
+    const event = { apiVersion: 'v1', kind: 'Event', metadata: { name: 'full' }, ...failure };
+    await cluster.kubectlWith(JSON.stringify(event), 'create', '-f', '-');
+    expect(await page.getByRole('dialog').getByRole('alert').textContent()).toContain('has failed: the pool is full');
+    await page.keyboard.press('Escape');
+    await page.getByText('The expansion of the claim to 9Gi has failed, so it still has 1Gi.').waitFor();
+    await cluster.kubectl('delete', 'pvc/full', 'pv/full', '--wait=false');
+  });
+
   it('leads from a request in the history to its result', async () => {
     const target = { id: '1', time: inDays(0), namespace: 'shop', name: 'files' };
     const changes = [{ path: '', after: { spec: { type: 'volumes/snapshot' } } }];

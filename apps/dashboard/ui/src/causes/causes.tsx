@@ -81,9 +81,16 @@ export function ObjectCauses({ object: { kind, metadata } }: { object: Kubernete
   return <Causes causes={useCauses({ namespace: metadata.namespace, kind, name: metadata.name })} />;
 }
 
+interface ClusterCausesProps {
+  namespace?: string;
+  isShown: (cause: ShownCause) => boolean;
+  /** Also diagnoses the namespace's objects, which takes longer. */
+  isDiagnosed?: boolean;
+}
+
 /** The problems that the cluster reports about itself, as far as they are the subject of a page. */
-export function ClusterCauses({ namespace, isShown }: { namespace?: string; isShown: (cause: ShownCause) => boolean }) {
-  const { value, error } = useCauses({ namespace, only: 'cluster' });
+export function ClusterCauses({ namespace, isShown, isDiagnosed = false }: ClusterCausesProps) {
+  const { value, error } = useCauses({ namespace, only: isDiagnosed ? undefined : 'cluster' });
   const items = value?.items.filter(isShown) ?? [];
   return <Causes causes={{ value: value && { ...value, items, count: items.length }, error }} />;
 }

@@ -45,6 +45,28 @@ export function TextField({ label, hint, error, onChange, ...input }: TextFieldP
   );
 }
 
+type SecretFieldProps = Omit<FieldProps, 'children'> & { value: string; onChange: (value: string) => void };
+
+/** Masks its text. An input of the type `password` would drop the line breaks of a pasted certificate. */
+export function SecretField({ value, onChange, ...field }: SecretFieldProps) {
+  return (
+    <Field {...field}>
+      {(attributes) => (
+        <textarea
+          className="input masked"
+          rows={2}
+          autoComplete="off"
+          autoCapitalize="off"
+          spellCheck={false}
+          {...attributes}
+          value={value}
+          onChange={(event) => onChange(event.target.value)}
+        />
+      )}
+    </Field>
+  );
+}
+
 interface CheckProps {
   label: string;
   isChecked: boolean;

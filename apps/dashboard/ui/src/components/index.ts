@@ -1,7 +1,7 @@
 export { Age, formatAge } from './age';
 export { Button } from './button';
 export { Dialog } from './dialog';
-export { Check, Field, SelectField, TextField } from './field';
+export { Check, Field, SecretField, SelectField, TextField } from './field';
 export { Icon, type IconName } from './icon';
 export { Logo } from './logo';
 export { Menu } from './menu';

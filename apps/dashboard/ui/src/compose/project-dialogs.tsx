@@ -1,6 +1,6 @@
 import { useId, useState } from 'react';
 import type { Release } from '#compose/releases';
-import { Check, SelectField, TextField } from '../components';
+import { Check, SecretField, SelectField, TextField } from '../components';
 import { useDashboardApi } from '../dashboard-api';
 import { defineMessages, useMessages } from '../i18n';
 import { OperationDialog } from '../operations';
@@ -16,6 +16,7 @@ const messages = defineMessages({
     remove: 'Remove the variable',
     value: 'New value',
     valueHint: 'The dashboard shows no values, neither this one nor the present one.',
+    lines: (count: number) => `The value has ${count} lines, and is stored with its line breaks.`,
     deploy: 'Deploy',
     cancelTitle: (release: string) => `Cancel the release ${release}`,
     cancel: 'Cancel the release',
@@ -29,6 +30,7 @@ const messages = defineMessages({
     remove: '删除变量',
     value: '新值',
     valueHint: '仪表板不显示任何值，包括新值和当前值。',
+    lines: (count) => `该值有 ${count} 行，将连同换行符一起保存。`,
     deploy: '部署',
     cancelTitle: (release) => `取消发布 ${release}`,
     cancel: '确认取消发布',
@@ -75,11 +77,9 @@ export function VariableDialog({
         <option value="remove">{t.remove}</option>
       </SelectField>
       {change === 'set' && (
-        <TextField
+        <SecretField
           label={t.value}
-          hint={t.valueHint}
-          type="password"
-          autoComplete="new-password"
+          hint={value.includes('\n') ? t.lines(value.split('\n').length) : t.valueHint}
           value={value}
           onChange={setValue}
         />

@@ -1,8 +1,8 @@
-import { fieldOfPath, forms, parseLines } from './forms';
+import { checkValues, fieldOfPath, toObjects } from './forms';
 
 it('makes a Deployment with a Service that selects its pods', () => {
   const values = { name: 'web', image: 'nginx', replicas: '2', port: '80', access: 'NodePort', environment: 'A=1' };
-  const [deployment, service] = forms.deployment.toObjects(values, 'shop');
+  const [deployment, service] = toObjects('deployment', { ...values, namespace: 'shop' });
   const labels = { 'app.kubernetes.io/name': 'web' };
   expect(deployment).toMatchObject({
     metadata: { name: 'web', namespace: 'shop' },
@@ -22,17 +22,37 @@ it('makes a Deployment with a Service that selects its pods', () => {
 });
 
 it('makes no Service without a port', () => {
-  expect(forms.deployment.toObjects({ name: 'worker', image: 'worker' }, 'shop')).toHaveLength(1);
+  expect(toObjects('deployment', { name: 'worker', image: 'worker' })).toHaveLength(1);
 });
 
-it('reads a value of several lines', () => {
-  const text = 'URL=http://x/?a=b\r\nCERT=-----BEGIN-----\nMII+/\n-----END-----\nEMPTY=';
-  expect(parseLines(text)).toEqual({ URL: 'http://x/?a=b', CERT: '-----BEGIN-----\nMII+/\n-----END-----', EMPTY: '' });
+it('trims a name and an image, and keeps the lines of a command and the dollars of a password', () => {
+  const values = { name: ' once', image: 'alpine ', command: 'cd /\nls', environment: 'A=pa$$word\nB=$(A)' };
+  const env = [
+    { name: 'A', value: 'pa$$$$word' },
+    { name: 'B', value: '$(A)' },
+  ];
+  const containers = [{ image: 'alpine', command: ['sh', '-c', 'cd /\nls'], env }];
+  expect(toObjects('job', values)).toMatchObject([
+    { metadata: { name: 'once' }, spec: { template: { spec: { containers } } } },
+  ]);
 });
 
 it.each([
-  ['metadata.name', 'name'],
-  ['spec.template.spec.containers[0].image', 'image'],
-  ['spec.ports[0].port', 'port'],
-  ['spec.unknown', undefined],
-])('finds the field for %s', (path, field) => expect(fieldOfPath(path)).toBe(field));
+  [{ port: '80a' }, { port: 'notWhole' }],
+  [{ replicas: '1.5' }, { replicas: 'notWhole' }],
+  [{ access: 'NodePort' }, { port: 'needsPort' }],
+  [{ namespace: ' ' }, { namespace: 'missing' }],
+  [{ environment: 'A=1\nB' }, { environment: expect.objectContaining({ line: 2 }) as object }],
+  [{ port: ' 80 ', access: 'NodePort' }, {}],
+])('checks a Deployment with %j', (change, mistakes) => {
+  const values = { name: 'web', image: 'nginx', replicas: '1', namespace: 'shop', ...change };
+  expect(Object.fromEntries(checkValues('deployment', values))).toEqual(mistakes);
+});
+
+it.each([
+  ['deployment', 'metadata.name', 'name'],
+  ['deployment', 'spec.template.spec.containers[0].image', 'image'],
+  ['deployment', 'spec.ports[0].port', 'port'],
+  ['deployment', 'spec.unknown', undefined],
+  ['secret', 'data[..a]', 'secretEntries'],
+] as const)('finds the field of a %s for %s', (form, path, field) => expect(fieldOfPath(form, path)).toBe(field));

@@ -1,4 +1,5 @@
 import { type KubernetesObject } from '../kubernetes';
+import { EntryError, parseEntries } from './entries';
 
 export type FieldId =
   | 'name'
@@ -10,9 +11,10 @@ export type FieldId =
   | 'entries'
   | 'secretEntries'
   | 'command'
-  | 'retries';
+  | 'retries'
+  | 'namespace';
 
-export type FieldKind = 'text' | 'number' | 'lines' | 'access';
+export type FieldKind = 'text' | 'number' | 'entries' | 'script' | 'access';
 
 export type FormId = 'deployment' | 'job' | 'configMap' | 'secret' | 'namespace';
 
@@ -20,9 +22,8 @@ export type Values = Partial<Record<FieldId, string>>;
 
 interface FormDefinition {
   fields: readonly FieldId[];
-  isNamespaced: boolean;
   /** Complete objects, in the order in which they are created. */
-  toObjects: (values: Values, namespace: string) => KubernetesObject[];
+  toObjects: (values: Values) => KubernetesObject[];
 }
 
 export const fields: Record<FieldId, { kind: FieldKind; isRequired?: boolean; initial?: string }> = {
@@ -31,38 +32,67 @@ export const fields: Record<FieldId, { kind: FieldKind; isRequired?: boolean; in
   replicas: { kind: 'number', isRequired: true, initial: '1' },
   port: { kind: 'number' },
   access: { kind: 'access', initial: 'ClusterIP' },
-  environment: { kind: 'lines' },
-  entries: { kind: 'lines' },
-  secretEntries: { kind: 'lines' },
-  command: { kind: 'text' },
+  environment: { kind: 'entries' },
+  entries: { kind: 'entries' },
+  secretEntries: { kind: 'entries' },
+  command: { kind: 'script' },
   retries: { kind: 'number', initial: '3' },
+  namespace: { kind: 'text', isRequired: true },
 };
 
-/** `KEY=value` on each line. Lines without `=` continue the value before, so that certificates can be pasted. */
-export function parseLines(text = ''): Record<string, string> {
-  const entries: Record<string, string> = {};
-  let last: string | undefined;
-  for (const line of text.split(/\r?\n/)) {
-    const [, key, value = ''] = /^([-._a-zA-Z0-9]+)=(.*)$/s.exec(line) ?? [];
-    if (key) {
-      entries[key] = value;
-      last = key;
-    } else if (last && line) entries[last] += `\n${line}`;
-  }
-  return entries;
-}
+/** Nodes replace `$$` in variables and commands by `$`, which would change a password. References such as `$(NAME)` keep working. */
+const keepDollars = (text: string): string => text.replaceAll(/\$\$(?!\()/g, (pair) => pair + pair);
 
 const environmentOf = ({ environment }: Values) => {
-  const variables = Object.entries(parseLines(environment)).map(([name, value]) => ({ name, value }));
+  const variables = [...parseEntries(environment)].map(([name, value]) => ({ name, value: keepDollars(value) }));
   return variables.length > 0 ? { env: variables } : {};
 };
 
+const dataOf = (text?: string) => Object.fromEntries(parseEntries(text));
+
+export type FieldMistake = 'missing' | 'notWhole' | 'needsPort' | EntryError;
+
+/** What keeps the typed texts from becoming objects, in the order of the fields. */
+export function checkValues(form: FormId, values: Values): Map<FieldId, FieldMistake> {
+  const mistakes = new Map<FieldId, FieldMistake>();
+  for (const id of forms[form].fields) {
+    const mistake = checkValue(id, values);
+    if (mistake !== undefined) mistakes.set(id, mistake);
+  }
+  return mistakes;
+}
+
+function checkValue(id: FieldId, values: Values): FieldMistake | undefined {
+  const { kind, isRequired } = fields[id];
+  const text = values[id] ?? '';
+  if (text.trim() === '') {
+    // Only a Service makes a Deployment reachable from outside, and that needs a port.
+    if (id === 'port' && (values.access ?? 'ClusterIP') !== 'ClusterIP') return 'needsPort';
+    return isRequired ? 'missing' : undefined;
+  }
+  if (kind === 'number') return /^\d{1,9}$/.test(text.trim()) ? undefined : 'notWhole';
+  try {
+    if (kind === 'entries') parseEntries(text);
+    return undefined;
+  } catch (error) {
+    if (error instanceof EntryError) return error;
+    throw error;
+  }
+}
+
+/** The objects of a form in which `checkValues` finds nothing. Spaces around a name, an image or a number are left out. */
+export function toObjects(form: FormId, values: Values): KubernetesObject[] {
+  const trimmed = Object.entries(values).map(([id, text]) => [id, text.trim()] as const);
+  const { environment, entries, secretEntries } = values;
+  const namespace = values.namespace?.trim() || undefined;
+  return forms[form].toObjects({ ...Object.fromEntries(trimmed), environment, entries, secretEntries, namespace });
+}
+
 export const forms: Record<FormId, FormDefinition> = {
   deployment: {
-    fields: ['name', 'image', 'replicas', 'port', 'access', 'environment'],
-    isNamespaced: true,
-    toObjects: (values, namespace) => {
-      const { name = '', image = '', replicas = '1', port, access } = values;
+    fields: ['name', 'image', 'replicas', 'port', 'access', 'environment', 'namespace'],
+    toObjects: (values) => {
+      const { name = '', image = '', replicas = '1', port, access, namespace } = values;
       const labels = { 'app.kubernetes.io/name': name };
       const metadata = { name, namespace, labels };
       const ports = port ? { ports: [{ containerPort: Number(port) }] } : {};
@@ -79,14 +109,13 @@ export const forms: Record<FormId, FormDefinition> = {
     },
   },
   job: {
-    fields: ['name', 'image', 'command', 'retries', 'environment'],
-    isNamespaced: true,
-    toObjects: (values, namespace) => {
-      const { name = '', image = '', command, retries } = values;
+    fields: ['name', 'image', 'command', 'retries', 'environment', 'namespace'],
+    toObjects: (values) => {
+      const { name = '', image = '', command, retries, namespace } = values;
       const container = {
         name: 'main',
         image,
-        ...(command ? { command: ['sh', '-c', command] } : {}),
+        ...(command ? { command: ['sh', '-c', keepDollars(command)] } : {}),
         ...environmentOf(values),
       };
       const template = { spec: { restartPolicy: 'Never', containers: [container] } };
@@ -95,23 +124,20 @@ export const forms: Record<FormId, FormDefinition> = {
     },
   },
   configMap: {
-    fields: ['name', 'entries'],
-    isNamespaced: true,
-    toObjects: ({ name, entries }, namespace) => [
-      { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace }, data: parseLines(entries) },
+    fields: ['name', 'entries', 'namespace'],
+    toObjects: ({ name, entries, namespace }) => [
+      { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace }, data: dataOf(entries) },
     ],
   },
   secret: {
-    fields: ['name', 'secretEntries'],
-    isNamespaced: true,
-    toObjects: ({ name, secretEntries }, namespace) => {
-      const stringData = parseLines(secretEntries);
+    fields: ['name', 'secretEntries', 'namespace'],
+    toObjects: ({ name, secretEntries, namespace }) => {
+      const stringData = dataOf(secretEntries);
       return [{ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, stringData }];
     },
   },
   namespace: {
     fields: ['name'],
-    isNamespaced: false,
     toObjects: ({ name }) => [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }],
   },
 };
@@ -122,9 +148,12 @@ const paths: readonly [RegExp, FieldId][] = [
   [/replicas/, 'replicas'],
   [/backoffLimit/, 'retries'],
   [/\.env\b/, 'environment'],
-  [/^(data|stringData)\b/, 'entries'],
+  [/^data\b/, 'entries'],
+  [/^(data|stringData)\b/, 'secretEntries'],
+  [/metadata\.namespace/, 'namespace'],
   [/metadata\.(name|labels)|matchLabels/, 'name'],
 ];
 
 /** The field of a form that the API server complains about, by the path in the object. */
-export const fieldOfPath = (path = ''): FieldId | undefined => paths.find(([pattern]) => pattern.test(path))?.[1];
+export const fieldOfPath = (form: FormId, path = ''): FieldId | undefined =>
+  paths.find(([pattern, id]) => pattern.test(path) && forms[form].fields.includes(id))?.[1];

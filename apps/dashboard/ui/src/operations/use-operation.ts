@@ -34,7 +34,7 @@ export function useOperation(client: Pick<KubernetesClient, 'send'>, path: strin
     try {
       const response = await client.send('POST', path, { body, signal });
       for await (const progress of readProgress(response)) {
-        const { text, warning, error, isPartial, done, backup, planDigest, changedPlan } = progress;
+        const { text, warning, error, isPartial, done, backup, planDigest, changedPlan, risks } = progress;
         if (changedPlan)
           return update({
             state: 'failed',
@@ -43,6 +43,7 @@ export function useOperation(client: Pick<KubernetesClient, 'send'>, path: strin
             planDigest: changedPlan.digest,
           });
         if (planDigest) update({ planDigest });
+        if (risks) update({ warnings: [...current.warnings, ...risks.map(({ harm }) => `${harm}.`)] });
         // Only the command line's note that this was a dry run follows the digest.
         if (text !== undefined && current.planDigest === undefined)
           update({ lines: [...current.lines, text.trimEnd()] });

@@ -1,11 +1,11 @@
 import { useState } from 'react';
 import { Notice, TextField } from '../components';
 import { useMessages } from '../i18n';
-import { patchTypes } from '../kubernetes';
 import { useCluster } from '../kubernetes-react';
 import { parseQuantity } from '../quantity';
 import { serversPath } from '../servers-api';
 import { ActionDialog } from '../tools/actions/action-dialog';
+import { expandClaim } from './expand-claim';
 import { OperationDialog } from './operation-dialog';
 import { volumeMessages } from './volume-messages';
 
@@ -40,12 +40,13 @@ export function VolumeDialog(props: VolumeRequest & { onClose: () => void }) {
   const [namespace, name = ''] = claim.split('/');
   const frame = { title: [t[action], claim, snapshot].filter(Boolean).join(' · '), submit: t[action], onClose };
   if (action === 'expand') {
-    const path = `/api/v1/namespaces/${namespace}/persistentvolumeclaims/${name}`;
-    const body = { spec: { resources: { requests: { storage: text } } } };
     const expand = async (): Promise<void> => {
+      const size = text.trim();
       // The API's error for a malformed quantity quotes the whole claim.
-      if (parseQuantity(text) === undefined) throw new Error(t.badSize(text));
-      await client.request('PATCH', path, { body, contentType: patchTypes.merge });
+      if (parseQuantity(size) === undefined) throw new Error(t.badSize(size));
+      const expansion = await expandClaim(client, claim, size);
+      if (expansion.state === 'failed') throw new Error(t.notExpanded(size, expansion.message));
+      if (expansion.state === 'pending') throw new Error(t.stillExpanding(size));
     };
     return (
       <ActionDialog {...frame} run={expand}>

@@ -38,6 +38,9 @@ export const volumeMessages = defineMessages({
     to: 'Server (default: the one with the youngest copy)',
     sizeHint: 'For example 20Gi. A volume cannot shrink.',
     badSize: (text: string) => `${text} is not a size. Write a number with the unit Mi, Gi or Ti.`,
+    notExpanded: (size: string, cause: string) => `The claim asks for ${size}, but its expansion has failed: ${cause}`,
+    stillExpanding: (size: string) =>
+      `The claim asks for ${size}, but has not grown yet. Check that its server is up; the expansion then goes on by itself.`,
     deletion: 'The snapshot is deleted on all servers, for good.',
     loss: 'A failover has left writes behind. Accept the loss only if you do not need them.',
   },
@@ -78,6 +81,8 @@ export const volumeMessages = defineMessages({
     to: '服务器（默认为副本最新的一台）',
     sizeHint: '例如 20Gi。卷不能缩小。',
     badSize: (text) => `${text} 不是有效的大小。请输入带单位 Mi、Gi 或 Ti 的数字。`,
+    notExpanded: (size, cause) => `该卷申领已请求 ${size}，但扩容失败：${cause}`,
+    stillExpanding: (size) => `该卷申领已请求 ${size}，但尚未扩容。请检查其服务器是否在运行；之后扩容会自动继续。`,
     deletion: '该快照将从所有服务器上永久删除。',
     loss: '故障转移遗留了部分写入。仅在不需要这些数据时才接受丢失。',
   },

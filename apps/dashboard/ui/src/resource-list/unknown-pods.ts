@@ -8,6 +8,9 @@ type Table = Pick<FeedSnapshot<TableRow>, 'items' | 'columns'>;
 
 const listNodes = { verb: 'list', resource: 'nodes' };
 
+/** The statuses that say what a pod's containers do now. */
+const claimsPresent = /^(Running|CrashLoopBackOff|ContainerCreating|PodInitializing|Init:\d)/;
+
 const columnIndex = ({ columns }: Table, title: string): number => columns.findIndex(({ name }) => name === title);
 
 /** Replaces `1/1 Running` with `?/1 Unknown` in the rows of pods whose status is stale. Other rows stay the same objects. */
@@ -15,7 +18,7 @@ function markUnknownPods(pods: Table, isStale: (row: TableRow) => boolean): Tabl
   const status = columnIndex(pods, 'Status');
   const ready = columnIndex(pods, 'Ready');
   return pods.items.map((row) => {
-    if (row.cells[status] !== 'Running' || !isStale(row)) return row;
+    if (!claimsPresent.test(String(row.cells[status])) || !isStale(row)) return row;
     const cells = [...row.cells];
     cells[status] = 'Unknown';
     cells[ready] = String(cells[ready]).replace(/^\d+/, '?');

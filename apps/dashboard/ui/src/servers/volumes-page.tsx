@@ -32,7 +32,9 @@ export function VolumesPage() {
     <PolledPage
       title={chosen ?? t.title}
       list={list}
-      problems={<ClusterCauses namespace={scope} isShown={({ object }) => isSubject(object)} />}
+      problems={
+        <ClusterCauses namespace={scope} isDiagnosed={chosen !== null} isShown={({ object }) => isSubject(object)} />
+      }
     >
       {({ items, unclaimed }) => (
         <>

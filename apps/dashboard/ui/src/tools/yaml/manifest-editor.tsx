@@ -11,6 +11,8 @@ import { type Fields } from './edit';
 import { parseManifests, toYaml } from './manifests';
 import { type Refusal } from './refusal';
 import { RefusalList } from './refusal-list';
+import { findUnencodedValues } from './secret-values';
+import { unencodedMessages, UnencodedNotice } from './unencoded-notice';
 import { useSchemas } from './use-schemas';
 
 const messages = defineMessages({
@@ -74,6 +76,8 @@ export function ManifestEditor({ namespace = 'default', initialText = '', onSave
   const [error, setError] = useState<Error>();
   const [planned, setPlanned] = useState<{ changes: readonly Change[]; isForced: boolean }>();
   const [hasConflicts, setConflicts] = useState(false);
+  const [hasUnencoded, setUnencoded] = useState(false);
+  const { refusal: message } = useMessages(unencodedMessages);
   const [appliedCount, setAppliedCount] = useState(0);
   const rediscover = useRediscovery();
 
@@ -98,10 +102,19 @@ export function ManifestEditor({ namespace = 'default', initialText = '', onSave
     }
   };
   const check = async (isForced: boolean): Promise<void> => {
+    setUnencoded(false);
     const result = await send(true, isForced);
     if (result?.refusals.length !== 0) return;
     if (result.changes.length === 0) setError(new Error(t.empty));
     else setPlanned({ changes: result.changes, isForced });
+  };
+  const checkText = (): void => {
+    const unencoded = findUnencodedValues(parseManifests(area.current?.text() ?? ''));
+    const found = unencoded.map((place) => ({ ...place, message }));
+    setUnencoded(found.length > 0);
+    if (found.length === 0) return void check(false);
+    setRefusals(found);
+    area.current?.mark(found);
   };
   const apply = async (): Promise<void> => {
     const result = await send(false, planned?.isForced ?? false);
@@ -114,12 +127,13 @@ export function ManifestEditor({ namespace = 'default', initialText = '', onSave
   return (
     <div className="stack yaml-editor">
       <div className="action-buttons">
-        <Button kind="primary" isBusy={isBusy && !planned} onClick={() => void check(false)}>
+        <Button kind="primary" isBusy={isBusy && !planned} onClick={checkText}>
           {t.check}
         </Button>
       </div>
       {error && <RequestError error={error} />}
       <RefusalList refusals={refusals} area={area} />
+      {hasUnencoded && <UnencodedNotice onAccept={() => void check(false)} />}
       {appliedCount > 0 && <Notice kind="warning" title={t.partly(appliedCount)} />}
       {hasConflicts && (
         <Notice kind="warning" title={t.conflicts} action={{ label: t.takeOver, run: () => void check(true) }}>
@@ -131,7 +145,10 @@ export function ManifestEditor({ namespace = 'default', initialText = '', onSave
         label={t.label}
         schemas={schemas}
         initialText={initialText}
-        onChange={() => setRefusals(area.current?.refusals() ?? [])}
+        onChange={() => {
+          setUnencoded(false);
+          setRefusals(area.current?.refusals() ?? []);
+        }}
       />
       {planned && (
         <Dialog

@@ -13,6 +13,8 @@ import { parseManifests, toYaml } from './manifests';
 import { updateDocument } from './merge';
 import { type Refusal, refusalsOf } from './refusal';
 import { RefusalList } from './refusal-list';
+import { findUnencodedValues } from './secret-values';
+import { unencodedMessages, UnencodedNotice } from './unencoded-notice';
 import { useSchemas } from './use-schemas';
 
 const messages = defineMessages({
@@ -75,6 +77,8 @@ export function ObjectEditor({ type, namespace, name, onSaved }: ObjectEditorPro
   const [isBusy, setBusy] = useState(false);
   const [refusals, setRefusals] = useState<readonly Refusal[]>([]);
   const [error, setError] = useState<Error>();
+  const [hasUnencoded, setUnencoded] = useState(false);
+  const { refusal: message } = useMessages(unencodedMessages);
   const [isSaved, setSaved] = useState(false);
   const [response, setResponse] = useState<Review | Conflict>();
   if (loaded.error) return <RequestError error={loaded.error} />;
@@ -82,7 +86,7 @@ export function ObjectEditor({ type, namespace, name, onSaved }: ObjectEditorPro
   const edit = loaded.value;
 
   /** Sends the text by `action`, and shows at its lines what the server refuses. */
-  const send = async (action: (object: Fields) => Promise<void>): Promise<void> => {
+  const send = async (isBinaryAccepted: boolean, action: (object: Fields) => Promise<void>): Promise<void> => {
     const manifests = parseManifests(area.current?.text() ?? '');
     const [manifest] = manifests;
     const show = (found: readonly Refusal[]): void => {
@@ -96,6 +100,9 @@ export function ObjectEditor({ type, namespace, name, onSaved }: ObjectEditorPro
     if (!manifest || manifests.length > 1 || !(manifest.value as Fields | undefined)?.metadata) {
       return setError(new Error(t.invalid));
     }
+    const unencoded = isBinaryAccepted ? [] : findUnencodedValues(manifests, edit.original);
+    setUnencoded(unencoded.length > 0);
+    if (unencoded.length > 0) return show(unencoded.map((place) => ({ ...place, message })));
     setBusy(true);
     try {
       await action(manifest.value as Fields);
@@ -108,9 +115,10 @@ export function ObjectEditor({ type, namespace, name, onSaved }: ObjectEditorPro
       setBusy(false);
     }
   };
-  const review = () => send(async (object) => setResponse(await edit.review(object)));
+  const review = (isBinaryAccepted = false) =>
+    send(isBinaryAccepted, async (object) => setResponse(await edit.review(object)));
   const save = () =>
-    send(async (object) => {
+    send(true, async (object) => {
       const result = await edit.save(object);
       if (result.type === 'conflict') return setResponse(result);
       writeToText(result.after);
@@ -136,6 +144,7 @@ export function ObjectEditor({ type, namespace, name, onSaved }: ObjectEditorPro
     area.current?.mark([]);
     setRefusals([]);
     setError(undefined);
+    setUnencoded(false);
     setChanged(false);
   };
   return (
@@ -153,6 +162,7 @@ export function ObjectEditor({ type, namespace, name, onSaved }: ObjectEditorPro
       </div>
       {error && <RequestError error={error} />}
       <RefusalList refusals={refusals} area={area} />
+      {hasUnencoded && <UnencodedNotice onAccept={() => void review(true)} />}
       <CodeArea
         ref={area}
         label={t.label(name)}
@@ -160,6 +170,7 @@ export function ObjectEditor({ type, namespace, name, onSaved }: ObjectEditorPro
         initialText={toYaml(edit.original)}
         onChange={() => {
           setChanged(true);
+          setUnencoded(false);
           setSaved(false);
           setRefusals(area.current?.refusals() ?? []);
         }}

@@ -5,8 +5,8 @@ import { type CodeAreaHandle } from './code-area';
 import { type Refusal } from './refusal';
 
 const messages = defineMessages({
-  en: { refused: 'The server does not accept this', line: (line: number) => `Line ${line}` },
-  zh: { refused: '服务器不接受此内容', line: (line) => `第 ${line} 行` },
+  en: { refused: 'This cannot be stored', line: (line: number) => `Line ${line}` },
+  zh: { refused: '无法保存此内容', line: (line) => `第 ${line} 行` },
 });
 
 interface RefusalListProps {
@@ -14,7 +14,7 @@ interface RefusalListProps {
   area: RefObject<CodeAreaHandle | null>;
 }
 
-/** What the server refused, with links to the lines. */
+/** What the server or the editor has refused, with links to the lines. */
 export function RefusalList({ refusals, area }: RefusalListProps) {
   const t = useMessages(messages);
   if (refusals.length === 0) return undefined;
