@@ -1,5 +1,15 @@
 /** The rules about pods that several components share. All functions are pure; see README.md. */
 export { podsToDelete } from './src/deletion-order';
+export {
+  containerUserPrefix,
+  decodeHookSteps,
+  encodeHookSteps,
+  type HookStep,
+  overlapAnnotation,
+  postStartCondition,
+  stopSignalPrefix,
+  survivesPostStartAnnotation,
+} from './src/docker-behaviour';
 export { type HostPort, hostPortsConflict, hostPortsOf } from './src/host-ports';
 export {
   addressKeyAnnotation,

@@ -408,6 +408,16 @@ it.each([
   expect(idsIn([claim, failure])).toEqual(ids);
 });
 
+it.each([
+  ['Failed', ['post-start-failed']],
+  ['Running', []],
+])('judges a container that outlives its postStart hook by the reason %s', (reason, ids) => {
+  const running = pod({ ...runningFor(90), ready: true });
+  const conditions = [{ type: 'nestor.dev/PostStartIncomplete', status: 'True', reason }];
+  const withHook: Pod = { ...running, status: { ...running.status, conditions } };
+  expect(idsIn([withHook])).toEqual(ids);
+});
+
 it('reports the finalizer that keeps a namespace from being deleted, and not the namespace', () => {
   const deletionTimestamp = ago(120);
   const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', deletionTimestamp } };

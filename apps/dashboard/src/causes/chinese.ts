@@ -773,6 +773,10 @@ export const chinese: Catalogue = {
       summary: '容器“{container}”仅监听 {address}，探针和 Service 无法访问。',
       nextStep: '请让它监听 0.0.0.0。',
     },
+    'post-start-failed': {
+      summary: '服务正在运行，但其 post_start 钩子已失败。',
+      nextStep: '请修正该钩子。服务重启时它会再次运行。',
+    },
     'hook-fails': {
       summary: '容器“{container}”的 postStart 钩子失败，因此容器被终止。',
       nextStep: '请更正或删除 lifecycle.postStart。',

@@ -1,9 +1,9 @@
 import { findCondition, isConditionTrue } from '#machinery';
-import { deadlineGraceAnnotation, hasStaleStatus } from '#pods';
+import { deadlineGraceAnnotation, hasStaleStatus, postStartCondition } from '#pods';
 import { supersededMark } from '#volumes';
 import { refOf } from '../problem';
 import { type ClusterView, timeOfEvent } from '../cluster-view';
-import { type Context, problem, quote, type RuleResult } from '../finding';
+import { type Context, fromCondition, problem, quote, type RuleResult } from '../finding';
 import { type Of } from '../snapshot';
 import { type Workload } from '../workloads';
 import { containersInPod } from './container-in-pod';
@@ -43,6 +43,9 @@ export function podProblems(context: Context, workload: Workload, pod: Of<'Pod'>
     if (found !== undefined) problems.set(subject.container.name, found);
   }
   if (problems.size > 0) return problems;
+  const hook = findCondition(pod.status, postStartCondition);
+  if (hook?.reason === 'Failed' && phase === 'Running')
+    return ofPod(problem('post-start-failed', {}, { severity: 'warning', ...fromCondition(hook) }));
   if (phase === 'Failed') return ofPod(failedProblem(view, pod));
   return ofPod(phase === 'Pending' ? setupProblem(view, workload, pod) : gateProblem(view, pod));
 }

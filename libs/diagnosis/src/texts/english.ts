@@ -844,6 +844,10 @@ export const englishCauses = {
     summary: 'Container "{container}" listens only on {address}, which probes and Services cannot reach.',
     nextStep: 'Make it listen on 0.0.0.0.',
   },
+  'post-start-failed': {
+    summary: 'The service runs, but its post_start hook has failed.',
+    nextStep: 'Correct the hook. It runs again when the service restarts.',
+  },
   'hook-fails': {
     summary: 'The postStart hook of container "{container}" fails, so the container is killed.',
     nextStep: 'Correct or remove lifecycle.postStart.',

@@ -1,6 +1,6 @@
 import { type DaemonSet, type Deployment, type CoreEvent, type Job } from '#api';
-import { type DeepReadonly, isConditionTrue } from '#machinery';
-import { hostPortsOf, isPodTerminal, restartAnnotation } from '#pods';
+import { type DeepReadonly, findCondition, isConditionTrue } from '#machinery';
+import { hostPortsOf, isPodTerminal, postStartCondition, restartAnnotation } from '#pods';
 import { splitByService } from './pod-members';
 import { describePortHolder, listPulls, type LivePod, type PodState, podStateOf } from './pod-state';
 import { serviceOf } from './project-objects';
@@ -64,7 +64,8 @@ export function serviceStateOf(workload: LiveWorkload, observation: Observation)
   }
   const containers = current.flatMap(splitByService);
   const states = containers.map((pod) => podStateOf(pod, observation.now));
-  const isComplete = current.length === active.length && current.length === wantedPodsOf(workload);
+  const areHooksDone = current.every((pod) => findCondition(pod.status, postStartCondition) === undefined);
+  const isComplete = areHooksDone && current.length === active.length && current.length === wantedPodsOf(workload);
   const failures = current.map((pod) => failureInPod(pod, observation));
   const failure = failures.find(Boolean) ?? (current.length === 0 ? refusalOf(workload, observation) : undefined);
   const hasStarted = isComplete && states.every(({ state }) => state !== 'created' && state !== 'removing');
@@ -126,6 +127,8 @@ function endOfJob(job: DeepReadonly<Job>, pods: readonly LivePod[], now: number)
 
 /** Why a pod will not become ready without help. */
 export function failureOf(pod: LivePod, observation: Observation): string | undefined {
+  const hook = findCondition(pod.status, postStartCondition);
+  if (hook?.reason === 'Failed') return `runs, but its post_start has failed: ${hook.message}`;
   const { state, health, exitCode, reason = '', restarts } = podStateOf(pod, observation.now);
   if (health === 'unhealthy') return 'is unhealthy';
   const tolerated = pod.metadata?.annotations?.[restartAnnotation] ? TOLERATED_PROMPT_RESTARTS : TOLERATED_RESTARTS;
