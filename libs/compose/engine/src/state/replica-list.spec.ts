@@ -79,3 +79,17 @@ it('lists a stopped service that has no pod left as exited', async () => {
   ]);
   expect(await listProjects(shop.api.client, now, {})).toEqual([]);
 });
+
+it.each([
+  ['inside the cluster', {}, {}, ''],
+  ['with a node port', { nodePort: 30_080 }, {}, '0.0.0.0:30080->8080/tcp'],
+  ['with a load balancer', {}, { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } }, '192.0.2.1:80->8080/tcp'],
+])('lists only the published ports of a Service %s', async (_, port, status, Ports) => {
+  const shop = new Shop();
+  await shop.up({ name: 'shop', services: { web: { image: 'web', restart: 'always' } } });
+  const metadata = { namespace: 'shop', name: 'front', labels: { [projectLabel]: 'shop', [serviceLabel]: 'web' } };
+  const spec = { ports: [{ port: 80, targetPort: 8080, ...port }] };
+  const service = { apiVersion: 'v1', kind: 'Service', metadata, spec, status };
+  shop.api.add(service);
+  expect(await listReplicas(shop.session())).toMatchObject([{ Ports }]);
+});

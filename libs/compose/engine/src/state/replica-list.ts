@@ -69,7 +69,7 @@ export async function listReplicas(
     const state = computeListedState(pod, objects.clock.now());
     const shared = services
       .filter((one) => serviceOf(one) === serviceOf(pod) && one.spec?.ports?.[0]?.name !== 'domain')
-      .flatMap((one) => sharedPortsOf(one, forwarders));
+      .flatMap((one) => sharedPortsOf(one, pod, forwarders));
     const publishers = state.state === 'exited' ? [] : [...ownPortsOf(pod), ...shared].map(onMachine);
     const withName = services.find((one) => serviceOf(one) === serviceOf(pod) && hasLocalhostName(one));
     const url = state.state === 'exited' ? undefined : withName && listener && formatUrl(withName, listener);
@@ -101,9 +101,9 @@ export async function findPublishedPort(
   const [pod] = await requireRunningPods(session, service, options.index);
   const replica = (await listReplicas(session, [service])).find(({ Name }) => Name === pod.metadata?.name);
   const found = replica?.Publishers.find((one) => one.TargetPort === target && one.Protocol === options.protocol);
-  if (found === undefined)
-    throw new UserError(`${service} does not publish port ${target}/${options.protocol}; see nestor compose ps`);
-  return found;
+  if (found !== undefined) return found;
+  const hint = session.cluster.local?.isServer === false ? '' : 'on servers, a port needs x-nestor.public; ';
+  throw new UserError(`${service} does not publish port ${target}/${options.protocol}; ${hint}see nestor compose ps`);
 }
 
 /** With the field names of `docker compose ls --format json`. */
@@ -210,16 +210,23 @@ function ownPortsOf(pod: LivePod): Publisher[] {
   }));
 }
 
-function sharedPortsOf({ spec, status }: DeepReadonly<Service>, forwarders: readonly LivePod[]): Publisher[] {
-  const [balancer] = status?.loadBalancer?.ingress ?? [];
-  return (spec?.ports ?? []).map(({ port, nodePort, targetPort, protocol = 'TCP' }) => {
+/** The ports of a Service that a load balancer, the nodes or a port forwarder publish. */
+function sharedPortsOf(
+  { spec, status }: DeepReadonly<Service>,
+  pod: LivePod,
+  forwarders: readonly LivePod[],
+): Publisher[] {
+  const balancers = status?.loadBalancer?.ingress ?? [];
+  // With this policy, a machine passes connections only to its own pods.
+  const own =
+    spec?.externalTrafficPolicy === 'Local' ? balancers.find(({ ip }) => ip === pod.status?.hostIP) : undefined;
+  const balancer = own ?? balancers[0];
+  return (spec?.ports ?? []).flatMap(({ port, nodePort, targetPort, protocol = 'TCP' }) => {
+    const target = { TargetPort: Number(targetPort), Protocol: protocol.toLowerCase() };
+    if (balancer !== undefined)
+      return { URL: balancer.ip ?? balancer.hostname ?? anyAddress, PublishedPort: port, ...target };
+    if (nodePort !== undefined) return { URL: anyAddress, PublishedPort: nodePort, ...target };
     const forwarded = forwarders.flatMap(ownPortsOf).find(({ PublishedPort }) => PublishedPort === port);
-    return {
-      URL:
-        balancer?.ip ?? balancer?.hostname ?? (spec?.type === 'ClusterIP' ? forwarded?.URL : undefined) ?? anyAddress,
-      TargetPort: Number(targetPort),
-      PublishedPort: balancer === undefined ? (nodePort ?? port) : port,
-      Protocol: protocol.toLowerCase(),
-    };
+    return forwarded === undefined ? [] : { URL: forwarded.URL, PublishedPort: port, ...target };
   });
 }
