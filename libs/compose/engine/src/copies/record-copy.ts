@@ -5,8 +5,9 @@ import { ComposeError, imageOf, positionOf, type Project, type ProjectOptions } 
 import { ignoring, jsonEquals, UserError } from '#machinery';
 import { type CopyHost, type CopyRecord, isSameCopy, namespaceOfCopy } from '../state/copy-host';
 import { type Session } from '../state/session';
+import { identifyDirectory } from '../state/working-directory';
 import { belongsTo, findCopy, findDirectory } from './select-copy';
-import { locateInWorktree } from './worktrees';
+import { locateInWorktree } from '../state/worktrees';
 
 /**
  * Records the copy with its images. A copy whose directory is gone moves to this one.
@@ -36,7 +37,8 @@ export async function recordCopy(
         `the copy ${copy.name} of ${copy.project} belongs to ${known.directory}; run the command there, or choose another name`,
       );
     const place = isPresent ? known : { ...copy, directory, worktree: locateInWorktree(directory) };
-    const next = { ...place, images: [...new Set([...known.images, ...built])] };
+    const directoryId = identifyDirectory(place.directory).id;
+    const next = { ...place, ...(directoryId && { directoryId }), images: [...new Set([...known.images, ...built])] };
     return known === copy ? [...records, next] : records.map((one) => (one === known ? next : one));
   };
   const records = await host.readRecords();

@@ -5,7 +5,7 @@ import { type PlanFlags } from '#plans';
 import { isDeclared } from '../control/removal';
 import { hasPods, type LiveObject, ProjectObjects } from '../state/project-objects';
 import { type Session } from '../state/session';
-import { findWorktrees } from './worktrees';
+import { findWorktrees } from '../state/worktrees';
 
 const MAX_OFFERED_NAME_LENGTH = 30;
 

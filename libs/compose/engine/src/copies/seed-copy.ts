@@ -14,6 +14,7 @@ import {
   volumesByClaim,
 } from '../state/project-objects';
 import { type Session } from '../state/session';
+import { annotateDirectory } from '../state/working-directory';
 
 type Claim = LiveObject & DeepReadonly<PersistentVolumeClaim>;
 
@@ -23,17 +24,20 @@ export interface SeedRequest {
   readonly emptyVolumes: boolean;
 }
 
-/** Whether the copy has neither services nor complete volumes. */
+/** Whether the copy still lacks its first data. No service starts on a marked claim, so a single claim without the mark may hold work. */
 export function isNewCopy(existing: readonly LiveObject[]): boolean {
   const claims = existing.filter(isClaim);
-  return !existing.some(hasPods) && (claims.length === 0 || claims.some(isIncomplete));
+  return !existing.some(hasPods) && claims.every(isMarked) && (claims.length === 0 || claims.some(isIncomplete));
 }
 
 export function openOriginal({ client, clock, project }: ProjectObjects, copy: CopyRecord): ProjectObjects {
   return new ProjectObjects(client, clock, project, copy.originalNamespace);
 }
 
-/** Does nothing for a copy that has all it needs. An interrupted call is repeated from the start, so that all volumes are of one moment. */
+/**
+ * Does nothing for a copy that has all it needs. It deletes only claims that no service has used: those of an interrupted call are all
+ * copied again, so that they are of one moment.
+ */
 export function seedCopy(session: Session, host: CopyHost, copy: CopyRecord, request: SeedRequest): Promise<void> {
   return host.exclusively(session.objects.namespace, () => new CopySeeder(session, host, copy, request).run());
 }
@@ -56,11 +60,17 @@ class CopySeeder {
     const { objects, request } = this;
     const existing = await objects.owned();
     const isNew = isNewCopy(existing);
-    await objects.remove(existing.filter((one) => isClaim(one) && (isNew || isIncomplete(one))));
+    const marked = existing.filter((one) => isClaim(one) && isMarked(one));
+    const interrupted = marked.some(isIncomplete) ? marked : [];
+    if (interrupted.length > 0) await objects.remove(interrupted);
+    else await this.setMarks(marked, null);
     const externals = await this.findMissingExternals();
     for (const external of externals.filter((one) => !isClaim(one)))
       await objects.write({ ...external, metadata: this.toMetadata(external) });
-    const own = isNew && !request.emptyVolumes ? await this.listOriginalClaims() : [];
+    const isWanted = (claim: LiveObject): boolean =>
+      isNew || interrupted.some(({ metadata }) => metadata?.name === claim.metadata?.name);
+    const copiesOwn = (isNew || interrupted.length > 0) && !request.emptyVolumes;
+    const own = copiesOwn ? (await this.listOriginalClaims()).filter(isWanted) : [];
     const claims = [
       ...new Map([...own, ...externals.filter(isClaim)].map((one) => [one.metadata?.name, one])).values(),
     ];
@@ -80,9 +90,8 @@ class CopySeeder {
     const { project } = this.request;
     const owned = await this.original.owned();
     if (owned.length === 0)
-      this.session.reporter.note(
-        undefined,
-        `${this.copy.project} has nothing in the namespace ${this.copy.originalNamespace}, so the copy starts without data`,
+      this.session.reporter.say(
+        `The original ${this.copy.project} has nothing in the namespace ${this.copy.originalNamespace}, so the copy starts without data`,
       );
     const volumes = volumesByClaim(owned);
     return owned.filter(isClaim).filter(({ metadata }) => {
@@ -93,19 +102,24 @@ class CopySeeder {
   }
 
   private async copyClaims(claims: readonly Claim[]): Promise<void> {
-    const { objects } = this;
     // Check all of the original's volumes first, so that one that cannot be copied leaves no new claims behind.
     const nodes = await Promise.all(claims.map((claim) => this.findNodeWithData(claim)));
     const pairs = await Promise.all(claims.map((claim, index) => this.createClaim(claim, nodes[index])));
     const withData = claims.filter((_, index) => pairs[index] !== undefined);
-    if (withData.length === 0) return;
+    if (withData.length === 0) return this.setMarks(claims, null);
     const names = withData.map(({ metadata }) => metadata?.name).join(', ');
     const line = this.session.reporter.startProgress();
     line.show(() => `Copying the volumes ${names}`);
     const pausedMs = await this.host.copyVolumes(pairs.filter((pair) => pair !== undefined)).finally(() => line.end());
-    for (const claim of withData) await objects.patch(claim, { metadata: { annotations: { [seedAnnotation]: null } } });
+    await this.setMarks(claims, 'copied');
+    await this.setMarks(claims, null);
     const pause = pausedMs === 0 ? '' : `, which paused for ${(pausedMs / 1000).toFixed(1)} s`;
     this.session.reporter.say(`Copied the volumes ${names} from the original${pause}`);
+  }
+
+  private async setMarks(claims: readonly LiveObject[], mark: 'copied' | null): Promise<void> {
+    for (const claim of claims)
+      await this.objects.patch(claim, { metadata: { annotations: { [seedAnnotation]: mark } } });
   }
 
   /** Undefined if the claim's copy starts empty. @throws UserError if its data is not in a directory of this machine */
@@ -120,7 +134,7 @@ class CopySeeder {
     );
   }
 
-  /** With a node, the claim gets a volume there at once, and is marked as incomplete. Resolves with the names of both volumes then. */
+  /** The claim is marked as incomplete. With a node, it gets a volume there at once. Resolves with the names of both volumes then. */
   private async createClaim(
     source: Claim,
     node: string | undefined,
@@ -128,8 +142,7 @@ class CopySeeder {
     const { objects } = this;
     const { accessModes, resources: size, storageClassName, volumeName: from = '' } = source.spec ?? {};
     const metadata = this.toMetadata(source);
-    const marks: Record<string, string> =
-      node === undefined ? {} : { [volumeAnnotations.selectedNode]: node, [seedAnnotation]: 'incomplete' };
+    const marks = { [seedAnnotation]: 'incomplete', ...(node && { [volumeAnnotations.selectedNode]: node }) };
     const claim = {
       apiVersion: 'v1',
       kind: source.kind,
@@ -156,13 +169,21 @@ class CopySeeder {
       name: metadata.name ?? '',
       namespace: this.objects.namespace,
       labels: { ...metadata.labels, [projectLabel]: labelValue(this.objects.project) },
-      annotations: { [digestAnnotation]: 'external', ...Object.fromEntries(annotations) },
+      annotations: {
+        [digestAnnotation]: 'external',
+        ...Object.fromEntries(annotations),
+        ...annotateDirectory(this.objects.directory),
+      },
     };
   }
 }
 
-function isIncomplete({ metadata }: LiveObject): boolean {
+function isMarked({ metadata }: LiveObject): boolean {
   return metadata?.annotations?.[seedAnnotation] !== undefined;
+}
+
+function isIncomplete({ metadata }: LiveObject): boolean {
+  return metadata?.annotations?.[seedAnnotation] === 'incomplete';
 }
 
 /**

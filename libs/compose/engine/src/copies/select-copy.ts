@@ -4,7 +4,8 @@ import { ComposeError, locateDirectory, locateFiles, objectName, projectNameOf, 
 import { UserError } from '#machinery';
 import { type CopyRecord, namespaceOfCopy } from '../state/copy-host';
 import { type ProjectObjects } from '../state/project-objects';
-import { findWorktrees, locateInWorktree, resolvePlace } from './worktrees';
+import { findMovedDirectory, identifyDirectory, type WorkingDirectory } from '../state/working-directory';
+import { findWorktrees, locateInWorktree, resolvePlace } from '../state/worktrees';
 
 const MAX_NAMESPACE_LENGTH = 63;
 
@@ -90,10 +91,13 @@ export async function describeNewCopy(
   };
 }
 
-/** The record with its present directory, if git has moved its worktree. Commands there would otherwise mean the original. */
+/** The record with its present directory, if that has moved. Commands there would otherwise mean the original, and `prune` would delete the copy. */
 export function followWorktree(copy: CopyRecord): CopyRecord {
-  const directory = copy.worktree && resolvePlace(copy.worktree);
-  if (directory === undefined || existsSync(copy.directory)) return copy;
+  if (existsSync(copy.directory)) return copy;
+  const directory =
+    (copy.worktree && resolvePlace(copy.worktree)) ??
+    findMovedDirectory({ path: copy.directory, id: copy.directoryId });
+  if (directory === undefined) return copy;
   const name = unlessInvalid(() => projectNameOf({ cwd: directory, env: {}, note: () => undefined }));
   return { ...copy, directory, projectNames: [...new Set([...copy.projectNames, name ?? copy.project])] };
 }
@@ -124,6 +128,13 @@ function listCandidates(source: ProjectOptions): Candidate[] {
     return project === undefined ? [] : [{ project, isMainWorktree: worktree.isMain }];
   });
   return [own, ...others];
+}
+
+/** Where the command runs. `--no-copy` says that it means the original, whichever directory has created that. */
+export function describeWorkingDirectory(source: ProjectOptions, { copy }: CopyFlags): WorkingDirectory {
+  const directory = findDirectory({ ...source, note: () => undefined });
+  const identity = identifyDirectory(directory ?? realpathSync(source.cwd));
+  return { ...identity, hasFiles: directory !== undefined, mayTakeOver: copy === false };
 }
 
 /** The real path of the project's directory. Undefined if the command has only a project's name, and no files. */

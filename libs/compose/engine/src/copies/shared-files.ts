@@ -1,9 +1,23 @@
 // A copy gets its own volumes, but the directories that it mounts are those of this machine.
-import { existsSync, readdirSync, realpathSync } from 'node:fs';
-import { basename, dirname, join, posix, relative, resolve } from 'node:path';
-import { isWithin, type Project, ServiceContext, type ServicePlan, type Note } from '#compose';
+import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { basename, dirname, isAbsolute, join, posix, relative, resolve } from 'node:path';
+import { type Volume } from '#api';
+import {
+  ComposeError,
+  isWithin,
+  positionOf,
+  type Project,
+  type Service,
+  ServiceContext,
+  type ServicePlan,
+  type Note,
+} from '#compose';
+import { type DeepReadonly } from '#machinery';
+import { nameRisk, type Risk } from '#plans';
 import { type CopyRecord } from '../state/copy-host';
-import { locateInWorktree } from './worktrees';
+import { asJob, hasPods, type LiveObject } from '../state/project-objects';
+import { locateInWorktree } from '../state/worktrees';
 
 /** A database may have its files below the mount, as PostgreSQL has in `18/docker`. */
 const DATABASE_DEPTH = 2;
@@ -15,38 +29,95 @@ interface SharedFilesCheck {
   readonly copy: CopyRecord;
   /** By service: the `VOLUME`s of its image. */
   readonly imageVolumes: ReadonlyMap<string, readonly string[]>;
-  /** Whether the copy is being created. Later commands repeat no warning. */
+  /** Whether the copy is being created. Later commands repeat no note. */
   readonly isNew: boolean;
   readonly note: Note;
 }
 
-/**
- * Names the writable directories that are not copied.
- * @throws ComposeError if the original has its data in one of them, because two database servers on one directory destroy it
- */
+/** The writable paths that the copy would share with its original. A path that the copy already writes to was accepted before. */
+export function findSharedFiles(project: Project, copy: CopyRecord, owned: readonly LiveObject[]): Risk[] {
+  const accepted = owned.filter(hasPods).flatMap(listWritableSources);
+  return project.selected.flatMap((service) =>
+    (project.services[service]?.volumes ?? []).flatMap((mount) => {
+      const source = mount.read_only === true ? undefined : findSource(project, mount);
+      if (source === undefined || !isShared(project, copy, source) || accepted.includes(source)) return [];
+      // No flag allows a shared database, so it must not be offered as a risk.
+      if (mountsDatabase(project, service, source, mount.target)) throw refuseDatabase(project, service, source);
+      return {
+        name: nameRisk('shared-files', `${service}${mount.target}`),
+        harm: `${service} of the copy could change the original's files in ${source}`,
+        safeWay: 'Mount them read-only, use a named volume, or start the copy in another worktree with a relative path',
+      };
+    }),
+  );
+}
+
+/** A path of this machine, or an NFS export. Undefined for other mounts, and for sockets and devices, which hold no files. */
+function findSource(
+  project: Project,
+  { type, source = '' }: NonNullable<Service['volumes']>[number],
+): string | undefined {
+  const { type: fileSystem, device, o = '' } = (type === 'volume' && project.volumes[source]?.driver_opts) || {};
+  const options = o.split(',');
+  if (options.includes('ro')) return undefined;
+  if (device && fileSystem?.startsWith('nfs')) {
+    const server = options.find((option) => option.startsWith('addr='))?.slice('addr='.length);
+    return server === undefined ? device : `${server}:${device.slice(device.indexOf(':/') + 1)}`;
+  }
+  const boundDevice = options.some((option) => /^r?bind$/.test(option)) ? device : undefined;
+  const path =
+    type === 'bind' ? source : boundDevice && resolve(project.directory, boundDevice.replace(/^~(?=\/|$)/, homedir));
+  if (!path || path.endsWith('.sock')) return undefined;
+  const stats = existsSync(path) ? statSync(path) : undefined;
+  return stats === undefined || stats.isDirectory() || stats.isFile() ? path : undefined;
+}
+
+function listWritableSources(workload: LiveObject): string[] {
+  const { containers = [], initContainers = [], volumes = [] } = asJob(workload).spec?.template.spec ?? {};
+  const mounts = [...initContainers, ...containers].flatMap(({ volumeMounts = [] }) => volumeMounts);
+  return volumes
+    .filter(({ name }) => mounts.some((mount) => mount.name === name && mount.readOnly !== true))
+    .flatMap((volume) => describeSource(volume) ?? []);
+}
+
+function describeSource({ hostPath, nfs }: DeepReadonly<Partial<Volume>> = {}): string | undefined {
+  return hostPath?.path ?? (nfs && `${nfs.server}:${nfs.path}`);
+}
+
+function isShared({ directory }: Project, copy: CopyRecord, source: string): boolean {
+  if (!copy.ownsDirectory || !isAbsolute(source)) return true;
+  return !isWithin(followLinks(source), followLinks(findOwnRoot(directory)));
+}
+
+/** Relative paths may lead anywhere in the copy's worktree. Outside git, only the project's directory is known to be the copy's. */
+function findOwnRoot(directory: string): string {
+  return resolve(directory, relative(locateInWorktree(directory)?.path ?? '', ''));
+}
+
+function refuseDatabase({ services }: Project, service: string, source: string): ComposeError {
+  return new ComposeError(
+    positionOf(services[service], 'volumes'),
+    `services.${service}.volumes: the copy would write to the data of the original in ${source}; use a named volume, or a directory inside another worktree`,
+  );
+}
+
+/** @throws ComposeError if the copy would share the data directory of a database, which two servers would destroy */
 export function checkSharedFiles(
   services: readonly Pick<ServicePlan, 'name' | 'container' | 'workload'>[],
   { project, copy, imageVolumes, isNew, note }: SharedFilesCheck,
 ): void {
-  const ownRoot = resolve(project.directory, relative(locateInWorktree(project.directory)?.path ?? '', ''));
   for (const { name, container, workload } of services) {
     const context = new ServiceContext({ project, note, target: { namespace: '', isManaged: true } }, name);
     const dataPaths = (imageVolumes.get(name) ?? []).map((path) => posix.resolve('/', path));
     for (const { name: volumeName, mountPath, readOnly } of container.volumeMounts ?? []) {
       const volume = workload.spec?.template.spec?.volumes?.find((one) => one.name === volumeName);
-      const source = volume?.hostPath?.path ?? (volume?.nfs && `${volume.nfs.server}:${volume.nfs.path}`);
+      const source = describeSource(volume);
       if (source === undefined || readOnly === true || volume?.hostPath?.type === 'Socket') continue;
-      const isShared = !copy.ownsDirectory || !isWithin(followLinks(source), followLinks(ownRoot));
       // Since PostgreSQL 18, the VOLUME is the parent of the directory that Compose files mount.
       const hasData = dataPaths.some((path) => [path, `${path}/data`].includes(mountPath));
-      if (isShared && (hasData || mountsDatabase(project, name, source, mountPath)))
-        throw context.error(
-          'volumes',
-          `the copy would write to the data of the original in ${source}; use a named volume, or a directory inside another worktree`,
-        );
-      if (isNew && isShared) context.note('volumes', `the copy shares the files in ${source} with the original`);
-      else if (isNew && hasData)
-        context.note('volumes', `${source} is not a volume, so it gets no data from the original`);
+      if (isShared(project, copy, source) && (hasData || mountsDatabase(project, name, source, mountPath)))
+        throw refuseDatabase(project, name, source);
+      if (isNew && hasData) context.note('volumes', `${source} is not a volume, so it gets no data from the original`);
     }
   }
 }

@@ -15,6 +15,7 @@ import { readTar, type TarHeader } from '#images/tar';
 import { errorMessage, formatBytes, parseQuantity, quantityToNumber, UserError } from '#machinery';
 import { type PlanFlags, runPlan } from '#plans';
 import { isPodTerminal } from '#pods';
+import { findDeletionRisks } from '../control/directory-risks';
 import { uses } from '../control/removal';
 import { claimsOf, importAnnotation } from '../state/import-state';
 import { ensureNamespace } from '../state/namespace';
@@ -82,6 +83,8 @@ export function importVolumes(
         lines: imports.map(
           ({ source, claim }) => `Copies Docker's volume ${source} into the claim ${claim.metadata.name}.`,
         ),
+        // Even without --overwrite, the import fills a claim that is empty.
+        risks: findDeletionRisks(session, liveClaims, 'replace'),
         deletes: replaced.map(({ metadata }) => ({ what: `the files that the claim ${metadata?.name} has now` })),
         keeps: ["Docker's volumes"],
         reliesOn: replaced.map(({ metadata }) => metadata?.uid),

@@ -15,6 +15,8 @@ export interface CopyRecord extends ProjectCopy {
   readonly originalNamespace: string;
   /** The real path of the project's directory. */
   readonly directory: string;
+  /** As in `DirectoryIdentity`. Absent in records from before version 0.5.0. */
+  readonly directoryId?: string;
   readonly worktree?: WorktreePlace;
   /** The names that the project has in that directory without the copy. */
   readonly projectNames: readonly string[];

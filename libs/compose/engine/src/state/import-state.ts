@@ -6,7 +6,10 @@ import { type LiveWorkload } from './service-state';
 /** On a claim that `import-volumes` writes to: `incomplete` or `complete`. */
 export const importAnnotation = 'compose.nestor.dev/import';
 
-/** On a claim of a copy, until it has all the data of the original's claim. */
+/**
+ * On a claim of a copy, until a service may use it: `incomplete` while the data of the original's claim arrives, and then `copied` until
+ * the claims that were copied with it have that value too.
+ */
 export const seedAnnotation = 'compose.nestor.dev/copying';
 
 export function claimsOf({ spec }: LiveWorkload): string[] {

@@ -1,5 +1,5 @@
 // On a cluster of `nestor up`, each object records the directory whose command has written it.
-import { type BigIntStats, readdirSync, statSync } from 'node:fs';
+import { type BigIntStats, existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
 
@@ -45,12 +45,13 @@ export function readDirectory({ metadata }: DeepReadonly<KubernetesObject>): Dir
   return path === undefined ? undefined : { path, id: id || undefined };
 }
 
-/**
- * The directory's present path. Undefined if it is gone, or has moved far: the search finds a renamed part of the path, and a move into a
- * folder beside that part. Other errors than a missing path are thrown, because a directory that cannot be read may still be there.
- */
-export function followDirectory({ path, id }: DirectoryIdentity): string | undefined {
-  if (statSync(path, { throwIfNoEntry: false }) !== undefined) return path;
+/** The directory's present path. Undefined if it is gone, or has moved far. */
+export function followDirectory(directory: DirectoryIdentity): string | undefined {
+  return existsSync(directory.path) ? directory.path : findMovedDirectory(directory);
+}
+
+/** Finds a directory whose path is gone, if one part of that path was renamed, or moved into a folder beside it. */
+export function findMovedDirectory({ path, id }: DirectoryIdentity): string | undefined {
   if (id === undefined) return undefined;
   let parent = dirname(path);
   while (statIfReadable(parent) === undefined && dirname(parent) !== parent) parent = dirname(parent);
