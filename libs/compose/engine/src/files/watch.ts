@@ -15,14 +15,16 @@ import {
 import { countOf, delay, pollUntil, UserError } from '#machinery';
 import { holdHostMutex } from '#process';
 import { commandOf, exitCodeOf } from '../attach/exec';
+import { ServiceFailure } from '../state/observer';
 import { type LivePod } from '../state/pod-state';
 import { listRunningPods } from '../state/replicas';
 import { servicesIn } from '../control/removal';
 import { isWorkload } from '../state/project-objects';
 import { syncedAnnotation } from '../state/revisions';
 import { type Session } from '../state/session';
+import { ReleaseFailure } from '../release/submit-release';
 import { up, type UpSummary } from '../release/up';
-import { type UpOptions } from '../up/up-flags';
+import { type UpOptions, type UpRequest } from '../up/up-flags';
 import { ContainerFiles } from './container-files';
 import { type Owner, packFiles } from './file-archive';
 import { WatchedFiles } from './watched-files';
@@ -78,18 +80,16 @@ export function selectWatched(project: Project): string[] {
 
 /** Starts the services, and applies the rules of `develop.watch` until the process is ended. The services then keep running. */
 export async function watch(session: Session, project: Project, request: WatchRequest): Promise<void> {
-  const { named, watched, waitTimeout } = request;
+  const { watched } = request;
   const lock = await holdHostMutex(
     `compose-watch-${digestOf([session.cluster.access.server, session.objects.namespace, watched])}`,
   );
   if (lock === undefined) throw new UserError(`another nestor compose watch already runs for ${watched.join(', ')}`);
   try {
     // Watching starts first, so that no change during the build is lost.
-    const watchers = watched.map((name) => new ServiceWatcher(name, project, session, request));
-    if (request.startsServices) {
-      const summary = await up(session, project, { build: true, ...request.flags, named, waitTimeout, detach: true });
-      request.onEvent({ event: 'up', ...summary });
-    }
+    const services = new WatchedProject(project, session, request);
+    const watchers = watched.map((name) => new ServiceWatcher(name, services, session, request));
+    if (request.startsServices) await services.start();
     session.reporter.say('Watch enabled');
     request.onEvent({ event: 'watching', services: watched });
     await Promise.all(watchers.map((watcher) => watcher.run()));
@@ -109,9 +109,54 @@ function* checkRules(name: string, { develop, build }: Service): Generator<Compo
   }
 }
 
+/** Runs `up` for the watchers. */
+class WatchedProject {
+  /** Whether a service has failed in the last start of the whole project, so that its dependents may be missing. */
+  private isIncomplete = false;
+
+  constructor(
+    /** With the mounts that the watchers have added. */
+    public current: Project,
+    private readonly session: Session,
+    private readonly request: WatchRequest,
+  ) {}
+
+  /** Reports a service that fails, because the user's next change may correct it. Any other error ends the command, as in Docker. */
+  async start(flags: Partial<UpOptions> = { build: true, ...this.request.flags }): Promise<void> {
+    const { named, watched, onEvent, describeError } = this.request;
+    try {
+      await this.up({ ...flags, named });
+    } catch (error) {
+      if (!(error instanceof ServiceFailure || error instanceof ReleaseFailure)) throw error;
+      this.isIncomplete = true;
+      const message = describeError(error);
+      this.session.reporter.sayProblem(`${message}\nThe next change starts the services again.`);
+      const failed = error instanceof ServiceFailure && error.services.length > 0 ? error.services : watched;
+      for (const service of failed) onEvent({ event: 'problem', service, message });
+    }
+  }
+
+  /** Starts the services that a failure has held up. */
+  async complete(): Promise<void> {
+    if (!this.isIncomplete) return;
+    this.isIncomplete = false;
+    await this.start({ deps: this.request.flags?.deps }).catch((error: unknown) => {
+      this.isIncomplete = true;
+      throw error;
+    });
+  }
+
+  /** Flags that describe the project hold for each `up`. Flags for a single act, such as `--force-recreate`, must be in `flags`. */
+  async up(flags: Omit<UpRequest, 'waitTimeout'>): Promise<void> {
+    const { waitTimeout, onEvent, flags: { scale, accept, yes } = {} } = this.request;
+    const request = { scale, accept, yes, ...flags, waitTimeout, detach: true };
+    const summary = await up(this.session, this.current, request);
+    onEvent({ event: 'up', ...summary });
+  }
+}
+
 /** Applies the changes of one service, one batch at a time. */
 class ServiceWatcher {
-  private service: Service;
   private readonly sources: WatchedFiles[];
   /** By path in the container: the file on this machine, or undefined for a deleted one. */
   private readonly synced = new Map<string, string | undefined>();
@@ -124,12 +169,11 @@ class ServiceWatcher {
 
   constructor(
     private readonly name: string,
-    private readonly project: Project,
+    private readonly project: WatchedProject,
     private readonly session: Session,
     private readonly request: WatchRequest,
   ) {
-    this.service = project.services[name] ?? {};
-    const build = this.service.build && { context: project.directory, ...this.service.build };
+    const build = this.service.build && { context: project.current.directory, ...this.service.build };
     const onEvent = (error?: Error): void => {
       if (error) this.report(error);
       else this.hasEvents = true;
@@ -140,6 +184,10 @@ class ServiceWatcher {
       const files = source.takeChanges().filter((path) => !source.isDirectory(path));
       if (source.rule.initial_sync === true) this.queue(source, files);
     }
+  }
+
+  private get service(): Service {
+    return this.project.current.services[this.name] ?? {};
   }
 
   async run(): Promise<never> {
@@ -180,6 +228,7 @@ class ServiceWatcher {
     const isRestarted = rules.some(({ action }) => action.endsWith('restart'));
     if (isRebuilt || isRestarted || isDown) await this.replace(isRebuilt, isRestarted);
     for (const { action, exec } of rules) if (action === 'sync+exec' && exec !== undefined) await this.runHook(exec);
+    if (hasChanges) await this.project.complete();
   }
 
   private queue(source: WatchedFiles, paths: readonly string[]): void {
@@ -204,20 +253,22 @@ class ServiceWatcher {
     const { path } = source.rule;
     const target = posix.resolve('/', source.rule.target ?? '');
     const { build, volumes = [] } = this.service;
-    const isBuilt = build && source.isDirectory(path) && isWithin(path, build.context ?? this.project.directory);
+    const { current } = this.project;
+    const isBuilt = build && source.isDirectory(path) && isWithin(path, build.context ?? current.directory);
     if (isBuilt || !source.has(path) || this.mountTypeAt(target) !== undefined) return;
-    this.service = { ...this.service, volumes: [...volumes, { type: 'bind', source: path, target, read_only: true }] };
+    const service: Service = {
+      ...this.service,
+      volumes: [...volumes, { type: 'bind', source: path, target, read_only: true }],
+    };
+    this.project.current = { ...current, services: { ...current.services, [this.name]: service } };
   }
 
   private async replace(isRebuilt: boolean, forceRecreate: boolean): Promise<void> {
-    const { name, project, service } = this;
+    const { name, service } = this;
     const hasOutdatedImage = [...this.synced.keys()].some((path) => this.mountTypeAt(path) === undefined);
     const build = service.build !== undefined && (isRebuilt || hasOutdatedImage);
     this.session.reporter.say(`${build ? 'Rebuilding' : 'Restarting'} service "${name}" after changes were detected`);
-    const current = { ...project, services: { ...project.services, [name]: service } };
-    const { waitTimeout, onEvent } = this.request;
-    const flags = { waitTimeout, detach: true, deps: false, build, keepsImages: !build, forceRecreate };
-    onEvent({ event: 'up', ...(await up(this.session, current, { ...flags, named: [name] })) });
+    await this.project.up({ named: [name], deps: false, build, keepsImages: !build, forceRecreate });
     await this.sync();
   }
 
