@@ -1,1 +1,1 @@
-export { findWorktrees } from '../state/worktrees';
+export { locateInWorktree } from '../state/worktrees';
