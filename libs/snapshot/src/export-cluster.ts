@@ -3,6 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import {
+  commandFor,
   type DataDirectory,
   hasStoreMembers,
   isMountedFrom,
@@ -14,6 +15,7 @@ import { readPrivateFile } from '#host';
 import { selectImages } from '#images';
 import { packDirectory, packFile, packTree } from '#images/tar';
 import { nodeNameOf, systemClock, UserError } from '#machinery';
+import { nameRisk, RisksNotAcceptedError } from '#plans';
 import { withHostMutex } from '#process';
 import { connectToDocker, RuntimeError, whileContainersStop, whileNativeWritersPause } from '#runtime';
 import { ArchiveWriter, type Manifest, type SavedConfig } from './archive';
@@ -28,14 +30,19 @@ export interface ExportRequest {
   readonly images: 'local' | 'all' | 'none';
   /** Whether to pause the containers that may write to local volumes. */
   readonly pause: boolean;
+  /** The names of the risks that the user accepts. */
+  readonly accept?: readonly string[];
 }
 
-/** Writes the snapshot of a running or stopped cluster. Containers are resumed, also if `write` rejects. */
+/**
+ * Writes the snapshot of a running or stopped cluster. Containers are resumed, also if `write` rejects.
+ * @throws UserError if containers cannot be paused, RisksNotAcceptedError if a volume cannot be saved completely
+ */
 export async function exportCluster(
   directory: DataDirectory,
   request: ExportRequest,
   write: (chunk: Buffer) => Promise<void>,
-  warn: (message: string) => void,
+  note: (message: string) => void,
 ): Promise<void> {
   const identity = await readIdentity(directory);
   if (identity === undefined) throw new UserError(`there is no cluster in ${directory.root}`);
@@ -46,7 +53,15 @@ export async function exportCluster(
       ? undefined
       : await selectImages(directory.images, withHostMutex, request.images === 'all');
   const archive = new ArchiveWriter(write);
-  await withStoreReader(directory, warn, async (readStore) => {
+  const onFlaw = (volume: string, flaw: string): void => {
+    const name = nameRisk('incomplete-volume', volume);
+    if (!request.accept?.includes(name))
+      throw new RisksNotAcceptedError([
+        { name, harm: `The snapshot would lack data of the volume ${volume}: ${flaw}` },
+      ]);
+    note(`the snapshot lacks data of the volume ${volume}: ${flaw}`);
+  };
+  await withStoreReader(directory, note, async (readStore, isStopped) => {
     const save = async (pausedContainers?: number): Promise<void> => {
       // Objects first: the volumes then have at least the data that the objects report.
       const store = await readStore();
@@ -64,19 +79,30 @@ export async function exportCluster(
       });
       await archive.add(packFile(storeEntry, ...store));
       await archive.add(packKeys(directory.pki));
-      await archive.add(packLocalVolumes(volumes, warn));
+      await archive.add(packLocalVolumes(volumes, note, onFlaw));
     };
     if (!request.pause) return save();
-    await whileWritersPause(directory, { cluster, runtime, volumes: await findLocalVolumes(directory) }, warn, save);
+    const onUnpaused = (problem: string): void => {
+      // Docker need not run while the cluster is stopped.
+      if (isStopped) return note(problem);
+      const advice = `stop the cluster first with ${commandFor(directory, 'down')}, or add --no-pause`;
+      throw new UserError(`${problem}. A volume that changes while it is saved may be unusable; ${advice}`);
+    };
+    await whileWritersPause(
+      directory,
+      { cluster, runtime, volumes: await findLocalVolumes(directory) },
+      onUnpaused,
+      save,
+    );
   });
   if (selection !== undefined && selection.images.length > 0) {
     await archive.add([...packFile(imagesEntry, Buffer.from(JSON.stringify(selection))), packDirectory('layers')]);
     for (const folder of selection.layerFolders) {
-      const onDevice = (path: string): void => warn(`the device ${path} is not in the snapshot`);
+      const onDevice = (path: string): void => note(`the device ${path} is not in the snapshot`);
       await archive.add(packTree(join(directory.images, 'layers', folder), `layers/${folder}`, { onDevice }));
     }
   }
-  if (request.images !== 'none') await archive.add(packRegistry(directory, warn));
+  if (request.images !== 'none') await archive.add(packRegistry(directory, note));
   await archive.end();
 }
 
@@ -89,16 +115,19 @@ export async function* packKeys(pki: string): AsyncGenerator<Buffer> {
 }
 
 /** The images of `nestor up --registry`. The list is read first, because a push writes it after the blobs. */
-async function* packRegistry({ root }: DataDirectory, warn: (message: string) => void): AsyncGenerator<Buffer> {
+async function* packRegistry({ root }: DataDirectory, note: (message: string) => void): AsyncGenerator<Buffer> {
   const list = await readPrivateFile(join(root, 'registry', 'manifests.json'));
   if (list === undefined) return;
   yield* [packDirectory('registry'), ...packFile('registry/manifests.json', Buffer.from(list))];
   yield* packTree(join(root, 'registry', 'blobs'), 'registry/blobs', {
-    onDevice: (path) => warn(`${path} is no blob`),
+    onDevice: (path) => note(`${path} is no blob`),
   });
 }
 
-/** @param work gets the number of paused containers, or undefined if the runtime cannot pause them */
+/**
+ * @param onUnpaused gets the cause if the runtime cannot pause the containers. Unless it throws, `work` runs all the same
+ * @param work gets the number of paused containers, or undefined if the runtime cannot pause them
+ */
 export async function whileWritersPause(
   directory: DataDirectory,
   {
@@ -106,7 +135,7 @@ export async function whileWritersPause(
     runtime,
     volumes,
   }: Pick<Manifest, 'runtime'> & { readonly cluster: string; readonly volumes: readonly LocalVolume[] },
-  warn: (message: string) => void,
+  onUnpaused: (problem: string) => void,
   work: (containers?: number) => Promise<void>,
 ): Promise<void> {
   if (volumes.length === 0 || runtime === 'fake') return work(0);
@@ -127,7 +156,7 @@ export async function whileWritersPause(
     .then(async (writers) => ({ writers, mains: await docker.findMainProcesses(writers) }))
     .catch((error: unknown) => {
       if (!(error instanceof RuntimeError)) throw error;
-      warn(`cannot pause containers: ${error.message}`);
+      onUnpaused(`cannot pause containers: ${error.message}`);
     })
     .finally(() => docker.close());
   if (found === undefined) return work(undefined);

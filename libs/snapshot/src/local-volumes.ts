@@ -43,19 +43,20 @@ export async function findLocalVolumes({ nodes }: Pick<DataDirectory, 'nodes'>):
 /**
  * Yields the tar entries of `nodes`. Each volume gets a record with a relative location, so that a copy of the cluster does not use the
  * original's directory, which its PersistentVolume names.
+ * @param onFlaw called at most once for a volume whose data is missing or incomplete
  */
 export async function* packLocalVolumes(
   volumes: readonly LocalVolume[],
-  warn: (message: string) => void,
+  note: (message: string) => void,
+  onFlaw: (volume: string, flaw: string) => void,
 ): AsyncGenerator<Buffer> {
   yield packDirectory('nodes');
   for (const [index, volume] of volumes.entries()) {
     const { node, name, directory } = volume;
     if (volumes[index - 1]?.node !== node) yield* packNodeFolders(node);
     yield* packVolumeRecord(volume);
-    if (await exists(directory))
-      yield* packVolumeData(volume, warn, (flaw) => warn(`the volume ${name} is saved only in part: ${flaw}`));
-    else warn(`the volume ${name} is not in the snapshot: its directory ${directory} is missing`);
+    if (await exists(directory)) yield* packVolumeData(volume, note, (flaw) => onFlaw(name, flaw));
+    else onFlaw(name, `its directory ${directory} is missing`);
   }
 }
 
@@ -75,7 +76,7 @@ export function packVolumeRecord(volume: Omit<LocalVolume, 'directory'>): Buffer
 /** @param onFlaw called at most once, if files are left out or incomplete */
 export async function* packVolumeData(
   { node, name, directory }: LocalVolume,
-  warn: (message: string) => void,
+  note: (message: string) => void,
   onFlaw: (flaw: string) => void,
 ): AsyncGenerator<Buffer> {
   const tree = `nodes/${node}/local-volumes/${name}`;
@@ -87,7 +88,7 @@ export async function* packVolumeData(
   };
   yield* packTree(directory, tree, { onDevice: () => devices++, onFailure });
   if (failures > 0) onFlaw(failures === 1 ? first : `${first} (and ${failures - 1} more)`);
-  if (devices > 0) warn(`${devices} device files of the volume ${name} are not in the snapshot`);
+  if (devices > 0) note(`${devices} device files of the volume ${name} are not in the snapshot`);
 }
 
 async function namesIn(directory: string): Promise<string[]> {

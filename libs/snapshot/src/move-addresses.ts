@@ -46,7 +46,7 @@ export async function moveAddresses(
   scratch: string,
   from: AddressRanges,
   to: AddressRanges,
-  warn: (message: string) => void,
+  note: (message: string) => void,
 ): Promise<void> {
   const directory = join(scratch, 'store');
   await restoreSnapshot({ file, directory, revisionBump: 0 });
@@ -60,7 +60,7 @@ export async function moveAddresses(
     await store.close();
   }
   const [before, after] = [networkPlan(from), networkPlan(to)];
-  warn(
+  note(
     `${before.clusterCidr} is in use on this machine, so pods move to ${after.clusterCidr}, and Services from ${before.serviceCidr} to ${after.serviceCidr}`,
   );
 }

@@ -33,7 +33,7 @@ export const revisionsPerMs = 100;
 export async function stageRestore(
   directory: DataDirectory,
   source: AsyncIterable<Buffer>,
-  warn: (message: string) => void,
+  note: (message: string) => void,
 ): Promise<ClusterIdentity> {
   await checkReplaceable(directory);
   const staging = stagingOf(directory);
@@ -41,13 +41,13 @@ export async function stageRestore(
   await removeDirectory(staging.root);
   try {
     for (const folder of [staged.root, staging.scratch]) await mkdir(folder, { recursive: true, mode: 0o700 });
-    const manifest = await unpack(source, directory, warn);
+    const manifest = await unpack(source, directory, note);
     if (manifest.backup !== undefined)
       throw new UserError('this is a backup of nestor server; restore it with nestor server restore');
     const current = await readIdentity(directory);
     const file = join(staged.root, storeEntry);
     const ranges = chooseRanges(manifest, current, await rangesOfNamedClusters());
-    if (ranges.plan !== manifest.ranges.plan) await moveAddresses(file, staging.scratch, manifest.ranges, ranges, warn);
+    if (ranges.plan !== manifest.ranges.plan) await moveAddresses(file, staging.scratch, manifest.ranges, ranges, note);
     const store = { file, revisionBump: 1, minRevision: Date.now() * revisionsPerMs };
     if (manifest.hasStoreMembers) await restoreStoreMembers(staged, store);
     else await restoreSnapshot({ ...store, directory: staged.store });
@@ -73,7 +73,7 @@ export async function stageRestore(
 export async function unpack(
   source: AsyncIterable<Buffer>,
   directory: DataDirectory,
-  warn: (message: string) => void,
+  note: (message: string) => void,
   trees?: ReadonlySet<string>,
 ): Promise<Manifest> {
   const { unpacked, scratch } = stagingOf(directory);
@@ -91,9 +91,9 @@ export async function unpack(
       await writer.add({ header, content });
     });
     const problem = await writer.finish([]);
-    if (problem !== undefined) warn(`extended attributes are not restored: ${problem}`);
+    if (problem !== undefined) note(`extended attributes are not restored: ${problem}`);
     if (withoutOwner > 0)
-      warn(`${withoutOwner} files now belong to you: their owners need root, or subordinate IDs in /etc/subuid`);
+      note(`${withoutOwner} files now belong to you: their owners need root, or subordinate IDs in /etc/subuid`);
     return manifest;
   } finally {
     await writer.abandon();

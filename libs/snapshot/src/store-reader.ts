@@ -19,8 +19,8 @@ type ReadStore = () => Promise<Buffer[]>;
 /** Gives `work` access to the store of a cluster. If that is stopped, this locks its directory and opens the store meanwhile. */
 export async function withStoreReader(
   directory: DataDirectory,
-  warn: (message: string) => void,
-  work: (read: ReadStore) => Promise<void>,
+  note: (message: string) => void,
+  work: (read: ReadStore, isStopped: boolean) => Promise<void>,
 ): Promise<void> {
   const hasMembers = await hasStoreMembers(directory);
   const lock = await lockDirectory(directory);
@@ -28,19 +28,22 @@ export async function withStoreReader(
   try {
     if (hasMembers) {
       if (lock !== undefined) {
-        const state = await stateInStoreMembers(directory, { environment: {}, say: warn });
+        const state = await stateInStoreMembers(directory, { environment: {}, say: note });
         opened = await state.openStore({ clock: systemClock });
       }
-      await work(async () => readFromMembers((await findMembers({ dataDir: directory.root })) ?? { endpoints: [] }));
+      await work(
+        async () => readFromMembers((await findMembers({ dataDir: directory.root })) ?? { endpoints: [] }),
+        lock !== undefined,
+      );
     } else if (lock === undefined) {
-      await work(async () => collect(await snapshotOfCluster(directory.root)));
+      await work(async () => collect(await snapshotOfCluster(directory.root)), false);
     } else {
       const store = await openStore({ directory: directory.store, clock: systemClock });
       opened = store;
       await work(async () => {
         const download = await store.administration.snapshot();
         return collect(download.chunks).finally(() => download.close());
-      });
+      }, true);
     }
   } catch (error) {
     throw toUserError(error);

@@ -38,7 +38,7 @@ export function stagingOf({ restore: root }: DataDirectory) {
  * Removes the containers of a stopped cluster, and replaces its data by what `stageRestore` has unpacked. If this is interrupted, a
  * second call completes it.
  */
-export async function swapRestore(directory: DataDirectory, warn: (message: string) => void): Promise<void> {
+export async function swapRestore(directory: DataDirectory, note: (message: string) => void): Promise<void> {
   const { root } = directory;
   const { unpacked, incoming, replaced } = stagingOf(directory);
   const move = (name: string, from: string, to: string): Promise<void> =>
@@ -63,12 +63,12 @@ export async function swapRestore(directory: DataDirectory, warn: (message: stri
       .filter((path) => !existsSync(path));
     // First, because adding images needs a little space.
     await removeDirectory(replaced);
-    if (lost.length > 0) warn(`deleted the local volumes ${describeVolumes(lost)}, which the snapshot does not have`);
+    if (lost.length > 0) note(`deleted the local volumes ${describeVolumes(lost)}, which the snapshot does not have`);
     const selection = await readPrivateFile(join(incoming, imagesEntry));
     if (selection !== undefined) {
       const images = JSON.parse(selection) as ImageSelection;
       for (const { id, tags } of await adoptImages(directory.images, withHostMutex, images, join(incoming, 'layers')))
-        warn(`the image ${tags[0] ?? id} was removed during the restore; restore again to get it`);
+        note(`the image ${tags[0] ?? id} was removed during the restore; restore again to get it`);
     }
     await discardRestore(directory);
   } finally {

@@ -71,13 +71,13 @@ export class ClusterContext {
   }
 
   /** Updates the merged contexts whenever the cluster rewrites its kubeconfig, until the signal aborts. */
-  follow(signal: AbortSignal, warn: (note: string) => void): void {
+  follow(signal: AbortSignal, note: (text: string) => void): void {
     if (signal.aborted) return;
     const { kubeconfig } = this.directory;
     const listener = (): void => {
       this.update().then(
-        (notes) => notes.forEach((note) => warn(note)),
-        (error: unknown) => warn(`cannot update the context: ${String(error)}`),
+        (notes) => notes.forEach((text) => note(text)),
+        (error: unknown) => note(`cannot update the context: ${String(error)}`),
       );
     };
     watchFile(kubeconfig, { interval: WATCH_INTERVAL_MS, persistent: false }, listener);

@@ -34,7 +34,10 @@ import { planConfig, readSavedConfig } from '../../../composition';
 import { runOnClusterFiles } from './cluster-files';
 import { completeRestore, type PendingRestore } from './pending-restore';
 
-type SaveOptions = Pick<ExportRequest, 'images' | 'pause'> & { readonly dataDir: string; readonly force: boolean };
+type SaveOptions = Pick<ExportRequest, 'images' | 'pause' | 'accept'> & {
+  readonly dataDir: string;
+  readonly force: boolean;
+};
 
 interface RestoreOptions {
   readonly dataDir: string;
@@ -46,7 +49,7 @@ interface RestoreOptions {
 /** Saves a running or stopped cluster. The file appears only when it is complete and verified. */
 export async function saveCluster(
   snapshot: string,
-  { dataDir, force, images, pause }: SaveOptions,
+  { dataDir, force, images, pause, accept }: SaveOptions,
 ): Promise<{ file: string; manifest: Manifest; hasReplaced: boolean }> {
   const directory = dataDirectory(dataDir);
   const file = snapshotFile(snapshot);
@@ -60,7 +63,7 @@ export async function saveCluster(
     if (!force && existsSync(file)) throw new UserError(`${file} exists; choose another name, or add --force`);
   };
   checkFree();
-  const request: ExportRequest = { ...readSavedConfig(directory), images, pause };
+  const request: ExportRequest = { ...readSavedConfig(directory), images, pause, accept };
   const manifest = await exclusively(directory, async (signal) => {
     let draft: string | undefined;
     try {

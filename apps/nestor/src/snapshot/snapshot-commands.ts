@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { dataDir, outputOption, withPlanOptions } from '../options/common-options';
+import { acceptOption, dataDir, outputOption, withPlanOptions } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 
 const snapshotHelp = 'a name, or the path of a file: anything with a dot or a slash';
@@ -18,6 +18,7 @@ export function addSnapshotCommands(snapshot: Command, parsePort: (text: string)
         .default('local'),
     )
     .option('--no-pause', 'let containers keep writing to volumes, whose data may then be inconsistent')
+    .addOption(acceptOption())
     .option('--force', 'replace an existing snapshot without a question, like --yes', false)
     .addHelpText('after', '\nExamples:\n  nestor snapshot save seeded\n  nestor snapshot save ./seeded.tar')
     .action(lazyCommand(async () => (await import('./snapshot.js')).saveSnapshot));

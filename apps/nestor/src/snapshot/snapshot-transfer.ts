@@ -5,7 +5,7 @@ import { type ExportRequest } from '#snapshot';
 
 // The hidden half of `nestor snapshot`, which `runOnClusterFiles` starts. Standard output is for data only.
 
-const warn = (message: string): void => console.error(`Note: ${message}.`);
+const note = (message: string): void => console.error(`Note: ${message}.`);
 
 /** Reads an `ExportRequest` from standard input, and writes the snapshot to standard output. */
 export async function exportSnapshot({ dataDir }: { readonly dataDir: string }): Promise<void> {
@@ -20,7 +20,7 @@ export async function exportSnapshot({ dataDir }: { readonly dataDir: string }):
       process.stdout.write(chunk, (error) => (error ? reject(error) : resolve())),
     );
   };
-  await exportCluster(dataDirectory(dataDir), (await json(process.stdin)) as ExportRequest, write, warn);
+  await exportCluster(dataDirectory(dataDir), (await json(process.stdin)) as ExportRequest, write, note);
 }
 
 /** `stage` unpacks the snapshot on standard input, and prints the cluster's new identity. `swap` or `discard` follows. */
@@ -35,10 +35,10 @@ export async function importSnapshot({
   try {
     if (step === 'stage') {
       const { stageRestore } = await import('#snapshot');
-      console.log(JSON.stringify(await stageRestore(directory, process.stdin, warn)));
+      console.log(JSON.stringify(await stageRestore(directory, process.stdin, note)));
     } else {
       const { discardRestore, swapRestore } = await import('#snapshot');
-      await (step === 'swap' ? swapRestore(directory, warn) : discardRestore(directory));
+      await (step === 'swap' ? swapRestore(directory, note) : discardRestore(directory));
     }
   } catch (error) {
     const { explainStartError } = await import('../../../local/index.js');
