@@ -4,6 +4,7 @@ export { formatList } from './src/format-plan';
 export { type Deletion, type Plan, type Refusal, refuse, unlessRefused } from './src/plan';
 export { nameRisk, type Risk, RisksNotAcceptedError, selectUnaccepted } from './src/risk';
 export {
+  confirmRisks,
   NotConfirmedError,
   PlanChangedError,
   type PlanDialog,

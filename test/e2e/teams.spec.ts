@@ -448,6 +448,6 @@ describe('a name that is used again', () => {
     await expect(added.list(resources.pods, { namespace: 'former' })).rejects.toThrow('cannot list');
     await expect(admin.create(resources.roleBindings, saved)).rejects.toThrow('an earlier user named kim');
     await admin.create(resources.roleBindings, { metadata: { namespace: 'former', name: 'own' }, roleRef, subjects });
-    expect(await users.describeOtherBindings('kim')).toEqual([expect.stringContaining('RoleBinding former/own')]);
+    expect(await users.findInheritedRoles('kim')).toMatchObject([{ name: 'inherit-role:former/own' }]);
   });
 });

@@ -92,7 +92,12 @@ describe('the check of a machine', () => {
     ).toContain(text);
   });
 
-  it('warns of rules that only iptables-legacy can change', async () => {
+  it('creates no server whose data a reboot would delete, unless that is accepted', async () => {
+    const script = 'mount -t tmpfs none /var/lib; nestor server init --yes 2>&1 || ls -A /var/lib';
+    expect(await lab.sh('host2', `unshare --mount sh -ec '${script}'`)).toMatch(/add --accept data-in-memory\n$/);
+  });
+
+  it('reports rules that only iptables-legacy can change', async () => {
     const script = `PATH=/usr/sbin:$PATH; ip link add eth0 up type bridge; ip address add 192.0.2.1/24 dev eth0
       iptables-legacy -P FORWARD DROP; nestor server check --address 192.0.2.1 2>&1`;
     expect(await lab.sh('host2', `unshare --net sh -ec '${script}'`)).toContain('rules of iptables-legacy drop');

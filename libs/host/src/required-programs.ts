@@ -16,7 +16,9 @@ export interface HostFinding {
   /** The Debian package that solves the problem. */
   readonly package?: string;
   /** Nestor runs all the same. */
-  readonly isWarning?: boolean;
+  readonly isNote?: boolean;
+  /** With `isNote`: a new server must accept the problem as a risk of this name. */
+  readonly risk?: string;
 }
 
 /** By use and Debian package. */
@@ -78,13 +80,13 @@ export function findMissingPrograms(uses: readonly HostUse[]): { problem: string
 export function findMissingRecommendations(
   uses: readonly HostUse[],
   hasProgram = (name: string): boolean => findProgram(name) !== undefined,
-): Required<HostFinding>[] {
+): Required<Omit<HostFinding, 'risk'>>[] {
   return recommendations
     .filter(({ use, programs }) => uses.includes(use) && !programs.some(hasProgram))
     .map(({ programs, package: name, effect }) => ({
       problem: `without ${programs.join(' or ')}, ${effect}`,
       package: name,
-      isWarning: true,
+      isNote: true,
     }));
 }
 

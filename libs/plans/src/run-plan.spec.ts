@@ -1,7 +1,14 @@
 import { digestPlan } from './digest';
 import { type Plan, type Refusal, refuse } from './plan';
 import { nameRisk, RisksNotAcceptedError } from './risk';
-import { NotConfirmedError, PlanChangedError, type PlanDialog, type PlanFlags, runPlan } from './run-plan';
+import {
+  confirmRisks,
+  NotConfirmedError,
+  PlanChangedError,
+  type PlanDialog,
+  type PlanFlags,
+  runPlan,
+} from './run-plan';
 
 const plan: Plan = {
   kind: 'discard',
@@ -142,6 +149,23 @@ describe('a plan with risks', () => {
   it('is not applied if a risk has appeared since the question', async () => {
     await expect(run([{ ...risky, risks: [removal] }, risky], {}, terminal)).rejects.toThrow(PlanChangedError);
     expect(applied).toEqual([]);
+  });
+
+  it('offers a client only the risks that are still open', async () => {
+    const offer = jest.fn();
+    await run([risky], { dryRun: true, accept: [secret.name] }, { offer });
+    expect(offer).toHaveBeenCalledWith(digestPlan(risky), 'Accept this risk?', [removal]);
+  });
+
+  it('is confirmed in the same way outside a plan', async () => {
+    const dialog = { say: (text: string) => said.push(text), confirm: async () => true };
+    await confirmRisks(dialog, { accept: [secret.name] }, [secret]);
+    await expect(confirmRisks({ ...dialog, ...terminal }, { yes: true }, [secret])).rejects.toThrow(
+      RisksNotAcceptedError,
+    );
+    expect(said).toEqual([]);
+    await confirmRisks({ ...dialog, ...terminal }, {}, [secret]);
+    expect(said.join()).toContain(secret.harm);
   });
 
   it('has names that are safe to paste into a shell', () => {

@@ -100,6 +100,28 @@ export async function runPlan<Facts, Outcome extends Plan | Refusal, Result>(
   return command.apply(currentPlan, currentFacts);
 }
 
+/**
+ * For risks that a command finds outside `runPlan`, before its first change. Prints nothing if `accept` names them all.
+ * @throws RisksNotAcceptedError
+ */
+export async function confirmRisks(
+  dialog: PlanDialog,
+  { yes, accept }: Pick<PlanFlags, 'yes' | 'accept'>,
+  risks: readonly Risk[],
+): Promise<void> {
+  const open = selectUnaccepted(risks, accept);
+  if (open.length === 0) return;
+  await runPlan(
+    dialog,
+    { yes },
+    {
+      collect: async () => open,
+      plan: () => ({ kind: 'risks', lines: ['Before this goes on:'], risks: open }),
+      apply: async () => undefined,
+    },
+  );
+}
+
 /** Whether `runPlan` asks the question of a plan that has one. */
 export function willAsk(dialog: PlanDialog, flags: PlanFlags, { asksScripts }: Pick<Plan, 'asksScripts'>): boolean {
   return !flags.dryRun && !flags.yes && (dialog.isInteractive === true || asksScripts === true);

@@ -88,7 +88,7 @@ export class GatewaysLab {
       scratch: mkdtempSync(join(this.directory, 'scratch-')),
       clock: { ...systemClock, setTimer: (_, callback) => systemClock.setTimer(0, callback) },
       onProgress: () => undefined,
-      warn: () => undefined,
+      note: () => undefined,
       ...options,
     });
     return (await images.next()).value as SentImage;

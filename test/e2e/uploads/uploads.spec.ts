@@ -150,7 +150,7 @@ describe('uploaded images', () => {
       await lab.upload(namespace, [large], {
         connect: async () =>
           notes.length === 0 ? connectBriefly(() => line.stall()) : new UploadsClient(lab.access(0), namespace),
-        warn: (note) => notes.push(note),
+        note: (text) => notes.push(text),
         onProgress: (_, share) => shares.push(share),
       });
       expect(notes).toContain('resuming a layer after the 400kB that the server has');

@@ -167,9 +167,9 @@ describe('commands with --ssh', () => {
     const restore =
       'nestor server restore saved.tar.enc --key-file settings/key --ssh root@10.0.0.13 --context prod --yes';
     expect(await lab.sh(`${restore} --dry-run`)).toMatch(
-      /nats-server, for servers, is not installed[^]*This restores the cluster[^]*keeps its copy/,
+      /nats-server, for servers, is not installed[^]*This restores the cluster/,
     );
-    expect(await servers.sh('host3', 'ls -A /opt; ls /var/lib | grep -E "nestor|apt"')).toBe('nestor-uploads\n');
+    expect(await servers.sh('host3', 'ls -A /opt; ls /var/lib | grep -E "nestor|apt" || true')).toBe('');
     await lab.sh(restore);
     expect(await lab.sh(restore)).toContain('has restored this machine already');
     expect(await lab.sh('kubectl --context prod get configmap/kept nodes/host1 -o wide')).toMatch(/kept[^]*10.0.0.13/);

@@ -1,6 +1,7 @@
 import { type Command } from 'commander';
 import { UserError } from '#machinery';
 import { ChildExit, terminalDialog } from '#terminal';
+import { acceptOption } from '../options/common-options';
 import { commandPath, commandsOf, hasOption } from './cluster-options';
 
 type Flag = readonly [name: string, value?: string];
@@ -30,6 +31,7 @@ export function addSshOptions(root: Command, runCommand: (args: readonly string[
     if (path.endsWith(' join')) command.option('--via <user@host>', 'with --ssh: a server of the cluster to join');
     if (setsUpMachine.test(path) && !hasOption(command, '--yes'))
       command.option('--yes', 'do not ask for confirmation');
+    if (setsUpMachine.test(path)) command.addOption(acceptOption());
     const flags: Flag[] = [];
     typedFlags.set(command, flags);
     for (const option of command.options)

@@ -19,7 +19,7 @@ export async function joinFederation(name: string, options: JoinOptions): Promis
     );
   if (servername !== undefined || proxyUrl !== undefined)
     console.error(
-      `Warning: the federation connects to ${server} without a proxy or tls-server-name; the member is not ready unless that works.`,
+      `Note: the federation connects to ${server} without a proxy or tls-server-name; the member is not ready unless that works.`,
     );
   await asAdministrator(options, (client) =>
     new FederationMembers(client).join(name, { ...member, ca: caPem }, { labels, region: options.region }),

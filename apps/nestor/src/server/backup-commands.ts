@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { scaleTimeout } from '#machinery';
 import { terminalDialog } from '#terminal';
-import { outputOption, withPlanOptions } from '../options/common-options';
+import { acceptOption, outputOption, withPlanOptions } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 import { durationMs } from '../options/parsers';
 
@@ -95,6 +95,7 @@ export function addBackupCommands(
     .description('take a backup, and restart one server at a time with the version that is installed on them')
     .addOption(dataDir())
     .option('--no-backup', 'take no backup first')
+    .addOption(acceptOption())
     .addOption(
       new Option('--timeout <duration>', 'time for each server to become healthy')
         .argParser(durationMs)

@@ -1,5 +1,5 @@
 import { type Command } from 'commander';
-import { dataDir, kubeconfigHelp, outputOption } from '../options/common-options';
+import { acceptOption, dataDir, kubeconfigHelp, outputOption } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 import { list, seconds } from '../options/parsers';
 
@@ -14,6 +14,7 @@ export function addUserCommands(root: Command): void {
     .option('-n, --namespace <names>', 'where the role applies; can be repeated (default: the whole cluster)', list)
     .option('--expires <duration>', 'lifetime of the token, such as 90d (default: ten years)', seconds(600, 2 ** 32))
     .option('--server <url>', "URL of the API in the kubeconfig (default: this server's, or the administrator's)")
+    .addOption(acceptOption())
     .addHelpText('after', '\nExample:\n  nestor user add ann --role edit --namespace shop > ann.kubeconfig')
     .action(lazyCommand(async () => (await import('./user.js')).addUser));
   command('grant', 'give a user a role in a further namespace; their kubeconfig stays valid')

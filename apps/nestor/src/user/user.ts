@@ -9,10 +9,11 @@ import {
 } from '#cluster';
 import { ApiError, terminalText, UserError } from '#machinery';
 import { kubeconfig } from '#pki';
-import { alignColumns, type OutputOptions, printJson } from '#terminal';
+import { confirmRisks, type PlanFlags } from '#plans';
+import { alignColumns, type OutputOptions, printJson, terminalDialog } from '#terminal';
 import { addressForClients, readLocalServer } from '../../../server';
 
-interface AddUserOptions extends AdministratorOptions {
+interface AddUserOptions extends AdministratorOptions, Pick<PlanFlags, 'accept'> {
   readonly role: string;
   readonly namespace?: readonly string[];
   readonly server?: string;
@@ -26,6 +27,9 @@ export async function addUser(name: string, options: AddUserOptions): Promise<vo
   const server = options.server ?? (await serverForClients(options)) ?? access.server;
   if (!URL.canParse(server) || new URL(server).protocol !== 'https:')
     throw new UserError(`--server ${server} is no HTTPS URL, such as https://10.0.0.11:6443`);
+  const hasAllRights = role === 'cluster-admin' && namespaces.length === 0;
+  if (!hasAllRights)
+    await confirmRisks(terminalDialog, options, await withUsers(access, (users) => users.findInheritedRoles(name)));
   const token = await withUsers(access, (users) => users.add(name, role, namespaces, options.expires));
   // Not proxy-url, which belongs to the administrator's network and may have a password.
   const tls = { 'tls-server-name': access.servername, 'insecure-skip-tls-verify': access.isInsecure || undefined };
@@ -37,7 +41,6 @@ export async function addUser(name: string, options: AddUserOptions): Promise<vo
   console.error(`# ${name} has the role ${role} in ${where}. The kubeconfig is a secret, and is printed only once.`);
   for (const namespace of namespaces)
     console.error(`# ${await withUsers(access, (users) => users.describeReach(namespace))}`);
-  await warnAboutOtherBindings(access, name);
 }
 
 export async function grantRole(
@@ -68,12 +71,8 @@ export async function removeUser(name: string, options: AdministratorOptions): P
   const access = await readCredentials(options);
   await withUsers(access, (users) => users.remove(name));
   console.log(`user "${name}" removed`);
-  await warnAboutOtherBindings(access, name);
-}
-
-async function warnAboutOtherBindings(access: ClusterAccess, name: string): Promise<void> {
-  for (const warning of await withUsers(access, (users) => users.describeOtherBindings(name)))
-    console.error(`# ${terminalText(warning)}`);
+  for (const { harm, safeWay } of await withUsers(access, (users) => users.findInheritedRoles(name)))
+    console.error(terminalText(`# ${harm}. ${safeWay}.`));
 }
 
 function withUsers<T>(access: ClusterAccess, use: (users: ClusterUsers) => Promise<T>): Promise<T> {

@@ -7,7 +7,7 @@ import { DirectoryLocation } from './directory-location';
 
 let directory: string;
 let location: DirectoryLocation;
-const warn = jest.fn();
+const note = jest.fn();
 
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'nestor-backups-'));
@@ -38,15 +38,15 @@ it("deletes only this cluster's oldest backups and drafts", async () => {
   const [foreign, old, kept, newest] = [await add(1, [], 'ffffffff'), await add(2), await add(3), await add(4)];
   const others = ['notes.txt', `${old.name}.copy`, `${foreign.name}.part`];
   for (const name of [...others, `${old.name}.part`]) writeFileSync(join(directory, name), '');
-  expect(await applyRetention(location, newest, 2, warn)).toEqual([old.name]);
+  expect(await applyRetention(location, newest, 2, note)).toEqual([old.name]);
   const left = [foreign, kept, newest].flatMap(({ name }) => [name, `${name}.json`]);
   expect(readdirSync(directory).sort()).toEqual([...left, ...others].sort());
 });
 
 it('keeps the last complete backup while later ones have problems', async () => {
   const [, good, , newest] = [await add(1), await add(2), await add(3, ['b is down']), await add(4, ['b is down'])];
-  await applyRetention(location, newest, 1, warn);
-  expect(await listBackups(location, warn)).toEqual([good, newest]);
+  await applyRetention(location, newest, 1, note);
+  expect(await listBackups(location, note)).toEqual([good, newest]);
 });
 
 it('keeps the last copy and the last whole copy of a volume, while no backup is complete', async () => {
@@ -58,20 +58,20 @@ it('keeps the last copy and the last whole copy of a volume, while no backup is 
     await withGaps(4, { missingVolumes: ['n/db on b'] }),
     await withGaps(5, { missingVolumes: ['n/db on b, which is not in the cluster'] }),
   ];
-  await applyRetention(location, newest, 1, warn);
-  expect(await listBackups(location, warn)).toEqual([whole, partial, newest]);
+  await applyRetention(location, newest, 1, note);
+  expect(await listBackups(location, note)).toEqual([whole, partial, newest]);
 });
 
 it('keeps the new backup of a server whose clock is behind', async () => {
   const [, newest] = [await add(5), await add(1)];
-  await applyRetention(location, newest, 1, warn);
-  expect(await listBackups(location, warn)).toEqual([newest]);
+  await applyRetention(location, newest, 1, note);
+  expect(await listBackups(location, note)).toEqual([newest]);
 });
 
 it('keeps a backup whose summary is damaged, and says so', async () => {
   writeFileSync(`${(await add(1)).url}.json`, '{');
-  expect(await applyRetention(location, await add(2), 1, warn)).toEqual([]);
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining('is damaged'));
+  expect(await applyRetention(location, await add(2), 1, note)).toEqual([]);
+  expect(note).toHaveBeenCalledWith(expect.stringContaining('is damaged'));
 });
 
 it('leaves no file of a backup that fails', async () => {

@@ -40,24 +40,24 @@ export function writeSummary(location: BackupLocation, summary: BackupSummary): 
 }
 
 /** The verified backups of all clusters in a location, oldest first. */
-export async function listBackups(location: BackupLocation, warn: (message: string) => void): Promise<BackupSummary[]> {
+export async function listBackups(location: BackupLocation, note: (message: string) => void): Promise<BackupSummary[]> {
   const files = new Set(await location.list());
   const summaries: BackupSummary[] = [];
   for (const name of files) {
     if (ownFile.exec(name)?.[1] !== name) continue;
     if (!files.has(`${name}.json`)) {
-      warn(`${location.urlOf(name)} has no record of a verification, so it is neither listed nor deleted`);
+      note(`${location.urlOf(name)} has no record of a verification, so it is neither listed nor deleted`);
       continue;
     }
     const tooLarge = (): Error => new UserError(`${location.urlOf(name)}.json is too large`);
     const summary = parseSummary(await readAtMost(location.read(`${name}.json`), MAX_SUMMARY_BYTES, tooLarge));
     if (summary === undefined)
-      warn(`${location.urlOf(name)}.json is damaged, so its backup is neither listed nor deleted`);
+      note(`${location.urlOf(name)}.json is damaged, so its backup is neither listed nor deleted`);
     else summaries.push({ ...summary, name, url: location.urlOf(name) });
   }
   // A file named `config` marks a restic repository, so the user has probably left out the prefix `restic:`.
   if (summaries.length === 0 && files.has('config'))
-    warn(`${location.urlOf('')} seems to be a restic repository; write restic: before it`);
+    note(`${location.urlOf('')} seems to be a restic repository; write restic: before it`);
   return summaries.sort((a, b) => a.createdAt.localeCompare(b.createdAt));
 }
 
@@ -69,11 +69,11 @@ export async function applyRetention(
   location: BackupLocation,
   newest: BackupSummary,
   keep: number,
-  warn: (message: string) => void,
+  note: (message: string) => void,
 ): Promise<string[]> {
   const clusterOf = (name: string): string | undefined => ownFile.exec(name)?.[2];
   const isOwn = (name: string): boolean => clusterOf(name) === clusterOf(newest.name);
-  const others = (await listBackups(location, warn)).filter(({ name }) => isOwn(name) && name !== newest.name);
+  const others = (await listBackups(location, note)).filter(({ name }) => isOwn(name) && name !== newest.name);
   const expired = findExpired(others, newest, { last: keep });
   const drafts = (await location.list()).filter((name) => isOwn(name) && name.endsWith('.part'));
   for (const name of [...expired.flatMap((one) => [one, `${one}.json`]), ...drafts]) await location.delete(name);

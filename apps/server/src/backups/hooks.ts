@@ -22,7 +22,7 @@ const MAX_OUTPUT_LENGTH = 300;
 export function hookOf(
   { metadata, spec }: DeepReadonly<Pod>,
   phase: HookPhase,
-  warn: (message: string) => void,
+  note: (message: string) => void,
 ): Hook | undefined {
   const annotations = metadata?.annotations ?? {};
   // Annotations without a phase are the older form of a pre hook.
@@ -34,9 +34,9 @@ export function hookOf(
     (name) => annotations[prefix + name],
   );
   const duration = parseDuration(timeout || '0');
-  if ('error' in duration) warn(`${prefix}timeout is ignored: ${duration.error}`);
+  if ('error' in duration) note(`${prefix}timeout is ignored: ${duration.error}`);
   if (onError && onError !== 'Fail' && onError !== 'Continue')
-    warn(`${prefix}on-error is ignored: it must be Fail or Continue`);
+    note(`${prefix}on-error is ignored: it must be Fail or Continue`);
   const timeoutMs = ('nanos' in duration && Number(duration.nanos) / 1e6) || DEFAULT_TIMEOUT_MS;
   return {
     container: container || (spec?.containers[0]?.name ?? ''),

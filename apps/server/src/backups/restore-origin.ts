@@ -21,7 +21,7 @@ export interface RestoreOrigin {
 export function isInHistory(
   { name, createdAt }: Pick<BackupSummary, 'name' | 'createdAt'>,
   cluster: string,
-  origin: RestoreOrigin | undefined,
+  origin: Pick<RestoreOrigin, 'clusters' | 'restoredAt'> | undefined,
 ): boolean {
   if (isBackupOf(cluster, name)) return true;
   const isEarlier = origin !== undefined && Date.parse(createdAt) <= Date.parse(origin.restoredAt);

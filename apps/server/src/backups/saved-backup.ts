@@ -26,7 +26,7 @@ export interface SavedBackup {
   /** Passes its archive to `use`, which checks it with `readArchive`. Each call reads it from its start. */
   read(use: (archive: AsyncIterable<Buffer>) => Promise<Manifest>): Promise<ServerManifest>;
   /** Verifies and unpacks it in the staging folders of the directory, which must exist. */
-  unpack(directory: DataDirectory, warn: (message: string) => void, options?: UnpackOptions): Promise<ServerManifest>;
+  unpack(directory: DataDirectory, note: (message: string) => void, options?: UnpackOptions): Promise<ServerManifest>;
 }
 
 export function savedAsArchive(
@@ -44,6 +44,6 @@ export function savedAsArchive(
   return {
     url,
     read,
-    unpack: (directory, warn, options) => read((archive) => unpack(archive, directory, warn, options?.trees)),
+    unpack: (directory, note, options) => read((archive) => unpack(archive, directory, note, options?.trees)),
   };
 }

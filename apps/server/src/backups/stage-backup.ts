@@ -58,7 +58,7 @@ export async function inspectBackup(
 export async function stageBackup(
   directory: ServerDirectory,
   saved: SavedBackup,
-  warn: (message: string) => void,
+  note: (message: string) => void,
   skipsUnreadable: boolean,
 ): Promise<StagedBackup> {
   const { unpacked, scratch } = stagingOf(directory);
@@ -67,9 +67,9 @@ export async function stageBackup(
   const onUnreadable = (tree: string, reason: string): void => {
     unreadable.set(tree, reason);
     const what = tree.startsWith('uploads/') ? 'the uploaded images of the namespace' : 'the volume';
-    warn(`the restore leaves out ${what} ${basename(tree)}: ${reason}`);
+    note(`the restore leaves out ${what} ${basename(tree)}: ${reason}`);
   };
-  const manifest = await saved.unpack(directory, warn, skipsUnreadable ? { onUnreadable } : {});
+  const manifest = await saved.unpack(directory, note, skipsUnreadable ? { onUnreadable } : {});
   const reports = new Map<string, ServerReport>();
   const sizes = new Map<string, number>();
   for (const machine of machinesOf(manifest.backup)) {

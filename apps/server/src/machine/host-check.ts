@@ -1,16 +1,16 @@
 import { adviseInstall, type HostFinding, type HostUse, installPackages, planPackages } from '#host';
 import { UserError } from '#machinery';
-import { NotConfirmedError, runPlan } from '#plans';
+import { NotConfirmedError, type Risk, runPlan } from '#plans';
 import { type Dialog } from '#terminal';
 import { type ClusterConfig } from '../../../composition';
 import { findUnmetRequirements } from './host-requirements';
 import { publicAddressOf } from './own-address';
 
-/** A server may be private on purpose, so this is a warning. */
+/** A server may be private on purpose, so this is a note. */
 export function checkPublicAddress(config: ClusterConfig, address: string | undefined): HostFinding[] {
   if (address === undefined || publicAddressOf(config, address) !== undefined) return [];
   const step = `set ${address}=<its public address>, on a running cluster with nestor server config set`;
-  return [{ problem: `publicAddresses lacks ${address}, the address of this server; ${step}`, isWarning: true }];
+  return [{ problem: `publicAddresses lacks ${address}, the address of this server; ${step}`, isNote: true }];
 }
 
 /** Collects what is wrong with a machine, so that one message names it all. */
@@ -18,20 +18,25 @@ export class HostCheck {
   private readonly findings = new Map<string, HostFinding>();
   private readonly checkedUses = new Set<HostUse>();
 
-  /** @param packagesFollow for a dry run of a command that installs missing packages: they are only warnings */
+  /** @param packagesFollow for a dry run of a command that installs missing packages: they are only notes */
   constructor(
     private readonly dataDirectory: string,
     private readonly packagesFollow = false,
   ) {}
 
   get hasFailed(): boolean {
-    return [...this.findings.values()].some(({ isWarning }) => !isWarning);
+    return [...this.findings.values()].some(({ isNote }) => !isNote);
+  }
+
+  /** For a command that creates a server. */
+  get risks(): Risk[] {
+    return [...this.findings.values()].flatMap(({ problem, risk }) => (risk ? { name: risk, harm: problem } : []));
   }
 
   add(...findings: readonly HostFinding[]): void {
     for (const finding of findings) {
       const isSolvedLater = this.packagesFollow && finding.package !== undefined;
-      this.findings.set(finding.problem, isSolvedLater ? { ...finding, isWarning: true } : finding);
+      this.findings.set(finding.problem, isSolvedLater ? { ...finding, isNote: true } : finding);
     }
   }
 
@@ -59,7 +64,7 @@ export class HostCheck {
   async installMissingPackages(dialog: Dialog): Promise<boolean> {
     const mode = dialog.ssh?.installsPackages;
     const findings = [...this.findings.values()];
-    const failsAnyway = findings.some((finding) => !finding.isWarning && finding.package === undefined);
+    const failsAnyway = findings.some((finding) => !finding.isNote && finding.package === undefined);
     if (mode === undefined || failsAnyway) return false;
     const solved = findings.filter((finding) => finding.package !== undefined);
     const installation = planPackages(solved.map((finding) => finding.package!));
@@ -88,15 +93,18 @@ export class HostCheck {
     return true;
   }
 
-  /** Throws a UserError with all findings, or prints them if they are only warnings. */
+  /** Throws a UserError with all findings, or prints them if they are only notes. */
   conclude(dialog?: Dialog): void {
     const findings = [...this.findings.values()];
-    const lines = findings.map(({ problem, isWarning }) => `  - ${isWarning ? 'warning: ' : ''}${problem}`);
+    const lines = findings.map(
+      ({ problem, isNote, risk }) => `  - ${isNote ? `${risk ? 'risk' : 'note'}: ` : ''}${problem}`,
+    );
     const packages = findings.flatMap((finding) => finding.package ?? []);
     if (packages.length > 0 && this.packagesFollow)
       lines.push('Without --dry-run, the command installs what is missing.');
     else if (packages.length > 0) lines.push('To install what is missing:', `  ${adviseInstall(packages)}`);
     if (this.hasFailed) throw new UserError(['this machine has failed the check:', ...lines].join('\n'));
-    if (lines.length > 0) dialog?.note(['nestor: the check of this machine has warnings:', ...lines].join('\n'));
+    if (lines.length > 0)
+      dialog?.note(['This machine has passed the check, with these findings:', ...lines].join('\n'));
   }
 }

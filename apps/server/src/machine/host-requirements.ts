@@ -26,7 +26,7 @@ const OLDEST_LINUX = '5.6.0';
 const NAT_PROBE = `table ip probe { chain nat { type nat hook postrouting priority 0;
   ct status dnat fib daddr type local numgen random mod 2 0 masquerade; }; chain filter { reject; }; }`;
 
-const warn = (problem: string): HostFinding => ({ problem, isWarning: true });
+const note = (problem: string): HostFinding => ({ problem, isNote: true });
 
 const probes: Readonly<Record<HostUse, readonly Probe[]>> = {
   servers: [probeNats],
@@ -95,12 +95,12 @@ async function probeOciRuntime(): Promise<HostFinding | undefined> {
 async function probeSysctls(): Promise<HostFinding | undefined> {
   const mount = await runProbe('findmnt', '-fno', 'OPTIONS', '-d', 'backward', '--target', '/proc/sys/net');
   if (!mount?.text.startsWith('ro,')) return undefined;
-  return warn('/proc/sys/net is read-only, as in a container, so the network of pods may fail; mount it writable');
+  return note('/proc/sys/net is read-only, as in a container, so the network of pods may fail; mount it writable');
 }
 
 function probeResolver(): HostFinding | undefined {
   if (/^\s*nameserver\s/m.test(readOptionalSync('/etc/resolv.conf') ?? '')) return undefined;
-  return warn('/etc/resolv.conf has no nameserver, so pods cannot resolve names outside the cluster');
+  return note('/etc/resolv.conf has no nameserver, so pods cannot resolve names outside the cluster');
 }
 
 function probeKernel(): HostFinding | undefined {
@@ -116,15 +116,16 @@ async function probeDataDirectory(path: string): Promise<HostFinding | undefined
   // overlayfs refuses these file systems as its upper layer.
   const [obstacle] = /^(overlay|nfs|cifs|smb)|(?<=[ ,])(ro|noexec)\b/.exec(mount?.text ?? '') ?? [];
   if (obstacle) return { problem: `containers cannot run on ${path} (${obstacle}); choose another --data-dir` };
-  if (mount?.text.startsWith('tmpfs')) return warn(`${path} is in memory, so a reboot deletes all data`);
-  return (await roomIn(path)) < 2 ** 30 ? warn(`the disk of ${path} is almost full, so pods get evicted`) : undefined;
+  if (mount?.text.startsWith('tmpfs'))
+    return { ...note(`${path} is in memory, so a reboot deletes all data`), risk: 'data-in-memory' };
+  return (await roomIn(path)) < 2 ** 30 ? note(`the disk of ${path} is almost full, so pods get evicted`) : undefined;
 }
 
 function probeMemory(): HostFinding | undefined {
   const controllers = readOptionalSync('/sys/fs/cgroup/cgroup.controllers');
   if (!(controllers?.includes('memory') ?? existsSync('/sys/fs/cgroup/memory/tasks')))
-    return warn('memory limits have no effect without the cgroup controller; boot with cgroup_enable=memory');
-  return totalmem() < 2 ** 30 ? warn('less than 1 GiB of memory leaves almost none for pods') : undefined;
+    return note('memory limits have no effect without the cgroup controller; boot with cgroup_enable=memory');
+  return totalmem() < 2 ** 30 ? note('less than 1 GiB of memory leaves almost none for pods') : undefined;
 }
 
 function describeMissingFeature(feature: string, reason: string): HostFinding {
@@ -135,7 +136,7 @@ function describeMissingFeature(feature: string, reason: string): HostFinding {
 
 async function probeNetwork(feature: string, ...argv: string[]): Promise<HostFinding | undefined> {
   const result = await runProbe('unshare', '--net', ...argv);
-  if (result === undefined) return warn('the kernel is checked when the missing programs are there');
+  if (result === undefined) return note('the kernel is checked when the missing programs are there');
   if (result.text.startsWith('unshare:')) return { problem: `pods need root with all its privileges: ${result.text}` };
   return result.code ? describeMissingFeature(feature, result.text) : undefined;
 }
@@ -148,7 +149,7 @@ async function probeWireGuard(): Promise<HostFinding | undefined> {
   if (findProgram('wireguard-go') !== undefined && existsSync('/dev/net/tun')) return undefined;
   const problem = 'the kernel offers no WireGuard, so the overlay needs /dev/net/tun and wireguard-go';
   const failure = await probeDevice('wireguard');
-  return failure && !failure.isWarning ? { problem, package: 'wireguard-go' } : failure;
+  return failure && !failure.isNote ? { problem, package: 'wireguard-go' } : failure;
 }
 
 async function probeFileSystem(type: string): Promise<HostFinding | undefined> {

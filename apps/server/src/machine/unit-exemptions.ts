@@ -18,14 +18,14 @@ $nrconf{override_rc}{qr(^nestor-(server|worker))} = 0;
  * Keeps `apt` from restarting the unit, and systemd from deleting the files of nginx for their age. Each start of a unit calls it, which covers
  * older units and a needrestart that was installed later. It only warns of a failure, because a server must start on a full disk.
  */
-export async function addUnitExemptions(warn: (message: string) => void): Promise<void> {
+export async function addUnitExemptions(note: (message: string) => void): Promise<void> {
   try {
     await mkdir(dirname(tmpfilesFile), { recursive: true });
     await writeFile(tmpfilesFile, 'x /tmp/nestor-nginx-*\n', { mode: 0o644 });
     if (existsSync(dirname(needrestartFile)) && readOptionalSync(needrestartFile) !== NEEDRESTART_RULES)
       await writeFile(needrestartFile, NEEDRESTART_RULES, { mode: 0o644, flush: true });
   } catch (error) {
-    warn(`cannot configure needrestart and systemd-tmpfiles: ${errorMessage(error)}`);
+    note(`cannot configure needrestart and systemd-tmpfiles: ${errorMessage(error)}`);
   }
 }
 

@@ -50,7 +50,7 @@ export function formatMove({ cluster }: LaptopContext, url: string): string {
   return `kubectl config set-cluster ${shellWord(cluster)} --server ${url}`;
 }
 
-/** Keeps a context usable when its cluster's servers have changed. A failure is only a warning, because the user's command has ended. */
+/** Keeps a context usable when its cluster's servers have changed. A failure is only a note, because the user's command has ended. */
 export async function checkApiAddress(
   dialog: Dialog,
   machines: SshMachines,

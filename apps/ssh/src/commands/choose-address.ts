@@ -23,14 +23,16 @@ export interface AddressChoice {
 
 const isPrivate = (address: string): boolean => privateNetworks.some((network) => isInCidr(address, network));
 
+export function isPublic(address: string | undefined): boolean {
+  return address !== undefined && !isPrivate(address) && !address.startsWith('127.');
+}
+
 /** @param given the value of `--address` */
 export function chooseAddress({ all, routed, dialed, accepted }: AddressFacts, given?: string): AddressChoice {
   const address = given ?? [dialed, accepted, routed, all[0]].find((one) => one !== undefined && all.includes(one));
   if (address === undefined || !isPrivate(address)) return { address };
   // A provider forwards the dialed address to the machine's, or the laptop has come through a private network. A port that is forwarded
   // from loopback or from another private address, as to a virtual machine, says nothing about the other ports.
-  const isPublic = (one: string | undefined): boolean =>
-    one !== undefined && !isPrivate(one) && !one.startsWith('127.');
   return { address, publicAddress: [dialed, routed].find(isPublic) };
 }
 

@@ -39,7 +39,7 @@ export async function grantAccess(agent: AgentClient, contexts: LaptopContexts, 
   const problem = await tryApi(access);
   if (problem !== undefined)
     dialog.note(
-      `Warning: this computer cannot use the API at ${access.server}: ${problem}. If your provider has a firewall in front of the machine, open the TCP ports 80, 443 and ${new URL(access.server).port} there.`,
+      `Note: this computer cannot use the API at ${access.server}: ${problem}. If your provider has a firewall in front of the machine, open the TCP ports 80, 443 and ${new URL(access.server).port} there.`,
     );
 }
 

@@ -11,6 +11,7 @@ import { describeFirewall, setUpMachine } from './set-up-machine';
 jest.mock('./set-up-machine', () => ({ ...jest.requireActual<object>('./set-up-machine'), setUpMachine: jest.fn() }));
 jest.mock('./remote-command', () => ({ readFromCommand: async () => 'nestor node join --token a' }));
 jest.mock('./choose-address', () => ({
+  ...jest.requireActual<object>('./choose-address'),
   collectAddresses: async () => ({ all: ['10.0.0.2'], routed: '10.0.0.2' }),
   chooseAddress: () => ({}),
 }));
@@ -23,6 +24,7 @@ async function join(
   hasFirewall: boolean,
   cluster: Flag = ['--via', 'root@first'],
   serverUses: ClusterDescription['serverUses'] = [],
+  address = '10.0.0.2',
 ) {
   const self = { name: 'first', address: '10.0.0.1', isServer: true, version };
   jest.spyOn(AgentClient.prototype, 'describeCluster').mockResolvedValue({
@@ -33,7 +35,9 @@ async function join(
     serverUses,
   } as unknown as ClusterDescription);
   let plan = '';
-  jest.mocked(setUpMachine).mockImplementation(async (_machine, _facts, _line, { effects }) => {
+  let riskNames: string[] = [];
+  jest.mocked(setUpMachine).mockImplementation(async (_machine, _facts, _line, { effects, risks = [] }) => {
+    riskNames = risks.map(({ name }) => name);
     plan = effects.join('\n');
     return { agent: {} as AgentClient, options: {} };
   });
@@ -43,11 +47,11 @@ async function join(
   const connect = async (name: string) => ({
     name,
     dialog,
-    run: async () => (name === 'root@first' ? 'role=server' : ''),
+    run: async () => (name === 'root@first' ? 'role=server' : `addresses=2: eth0 inet ${address}/24`),
   });
   const command = { line: { operands: [], flags: [['--ssh', 'root@new'], cluster] }, run: async () => undefined };
   await joinOverSsh(dialog, { connect } as unknown as SshMachines, command as unknown as RemoteCommand, role);
-  return { plan, notes: notes.join('\n') };
+  return { plan, riskNames, notes: notes.join('\n') };
 }
 
 it("says before and after a worker's join that the servers' firewall does not protect it", async () => {
@@ -56,7 +60,19 @@ it("says before and after a worker's join that the servers' firewall does not pr
   expect(notes).toMatch(/root@new has no firewall[^]*nestor server firewall --ssh root@first/);
 });
 
-it('says so too if a token leaves it unknown whether the servers have a firewall', async () => {
+it.each([
+  ['worker', true, '203.0.113.7', ['open-worker:203.0.113.7']],
+  ['worker', true, '10.0.0.2', []],
+  ['worker', false, '203.0.113.7', []],
+  ['server', true, '203.0.113.7', []],
+] as const)(
+  'gives a %s, with the setting firewall %s, at %s the risks %j',
+  async (role, hasFirewall, address, names) => {
+    expect((await join(role, hasFirewall, undefined, [], address)).riskNames).toEqual(names);
+  },
+);
+
+it('says that a worker has no firewall also if a token leaves it unknown whether the servers have a firewall', async () => {
   const { notes } = await join('worker', false, ['--token', 'a']);
   expect(notes).toMatch(/root@new has no firewall[^]*nestor server firewall --ssh <server>/);
 });
@@ -64,7 +80,7 @@ it('says so too if a token leaves it unknown whether the servers have a firewall
 it.each([
   ['server', true],
   ['worker', false],
-] as const)('does not warn a %s of a cluster whose setting firewall is %s', async (role, hasFirewall) => {
+] as const)('says nothing of that to a %s of a cluster whose setting firewall is %s', async (role, hasFirewall) => {
   const { plan, notes } = await join(role, hasFirewall);
   expect(plan + notes).not.toContain('no firewall');
 });

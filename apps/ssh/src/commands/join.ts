@@ -1,12 +1,13 @@
 import { compareVersions, version } from '#cluster';
 import { listNodeUses } from '#host';
 import { errorMessage, UserError } from '#machinery';
+import { nameRisk, type Risk } from '#plans';
 import { type Dialog, shellWord } from '#terminal';
 import { type AgentClient } from '../connection/agent-client';
 import { withHost } from '../connection/destination';
 import { type SshMachine, type SshMachines } from '../connection/ssh-machine';
 import { type ClusterDescription } from '../protocol';
-import { chooseAddress, collectAddresses } from './choose-address';
+import { chooseAddress, collectAddresses, isPublic } from './choose-address';
 import { type CommandLine, type Flag, flagValue, hasFlag, withDefaults } from './command-line';
 import { loadContext } from './grant-access';
 import { installedAgent } from './installation';
@@ -111,12 +112,23 @@ function describeJoin(
       ? describeFirewall(usesWireGuard, facts)
       : 'loads no firewall on the worker itself, so its ports stay open';
   const effects = cluster?.hasFirewall ? ["lets it through the servers' firewalls", ownFirewall] : [];
-  return { goal: `a ${role} of the cluster${context === undefined ? '' : ` ${context}`}`, uses, effects };
+  const risks =
+    role === 'worker' && cluster?.hasFirewall ? facts.addresses.filter(isPublic).map(describeOpenWorker) : [];
+  return { goal: `a ${role} of the cluster${context === undefined ? '' : ` ${context}`}`, uses, effects, risks };
+}
+
+function describeOpenWorker(address: string): Risk {
+  return {
+    name: nameRisk('open-worker', address),
+    harm: `A worker gets no firewall, so the node ports that the servers' firewall closes are open at the public address ${address}`,
+    safeWay:
+      "Accept this only if another firewall closes them, such as your provider's or the rules of nestor server firewall",
+  };
 }
 
 /** A server's supervisor keeps its firewall up to date as machines join and leave. Nothing does that on a worker. */
 function adviseOnWorkerFirewall(worker: string, server?: string): string {
-  return `Warning: ${worker} has no firewall from Nestor, because the setting firewall protects only servers. Its ports, including node ports, are open unless another firewall closes them.
+  return `Note: ${worker} has no firewall from Nestor, because the setting firewall protects only servers. Its ports, including node ports, are open unless another firewall closes them.
 To print rules for it, run: nestor server firewall --ssh ${server === undefined ? '<server>' : shellWord(server)}
 Check that they have the worker's SSH port, and load them there with nft -f.`;
 }

@@ -5,7 +5,7 @@ import { version } from '#cluster';
 import { errorMessage, UserError } from '#machinery';
 import { ChildExit, type Dialog, shellWord } from '#terminal';
 import { type AgentClient } from '../connection/agent-client';
-import { removeUpload, uploadFile, uploadPath } from '../connection/upload';
+import { removeUpload, uploadFile } from '../connection/upload';
 import { filesFolder, type Job } from '../protocol';
 import { type CommandLine, flagValue, hasFlag, toArguments, withoutFlags } from './command-line';
 import { type Destinations } from './laptop-contexts';
@@ -88,12 +88,10 @@ export class RemoteCommand {
       await new Promise((written) => process[stream].write(replacePaths(data, paths), written));
     });
     if (advice.length > 0) this.dialog.note(adviseOnCommands(advice, machine.name, destinations));
+    // After a failure, the next run needs the copy again. A dry run leaves nothing behind, because a backup has all keys.
+    if (backup !== undefined && (code === 0 || hasFlag(this.line, '--dry-run'))) await removeUpload(machine, backup);
     if (code !== 0) throw new ChildExit(code);
     if (resultPath !== undefined) await saveResult(resultPath, result);
-    // After a failure or a dry run, the next run needs the copy again.
-    if (backup === undefined) return;
-    if (!hasFlag(this.line, '--dry-run')) return removeUpload(machine, backup);
-    this.dialog.note(`Note: ${machine.name} keeps its copy for the real run, in ${uploadPath(backup, backup.name)}.`);
   }
 
   /** Where the laptop saves the file that the command writes. */
@@ -114,20 +112,20 @@ export class RemoteCommand {
 
 /**
  * Runs a command that the laptop needs for its own purposes, and resolves with its standard output.
- * @param warn gets the command's warnings
+ * @param note gets the command's notes
  * @throws UserError with the command's message
  */
 export async function readFromCommand(
   agent: AgentClient,
   args: readonly string[],
-  warn: (text: string) => void = () => undefined,
+  note: (text: string) => void = () => undefined,
 ): Promise<string> {
   const { name } = agent.machine;
   const job = { id: randomId(), args, isTransient: true, caller: { destination: name }, isInteractive: false };
   const output = { stdout: '', stderr: '', file: '' };
   const code = await agent.runJob(job, (stream, data) => void (output[stream] += data.toString()));
   if (code !== 0) throw new UserError(`on ${name}: ${output.stderr.replace(/^nestor: /gm, '').trim()}`);
-  if (output.stderr !== '') warn(output.stderr.trim());
+  if (output.stderr !== '') note(output.stderr.trim());
   return output.stdout;
 }
 

@@ -2,7 +2,7 @@ import { UserError } from '#machinery';
 import { runPlan, unlessRefused } from '#plans';
 import { type AgentClient } from '../connection/agent-client';
 import { type SshMachine } from '../connection/ssh-machine';
-import { type CommandLine, hasFlag } from './command-line';
+import { type CommandLine, flagValues, hasFlag } from './command-line';
 import { Installation } from './installation';
 import { type MachineFacts } from './machine-facts';
 import { requireNodeLibrary } from './node-library';
@@ -34,7 +34,7 @@ export async function setUpMachine(
   const yes = hasFlag(line, '--yes');
   const prepared = await runPlan(
     machine.dialog,
-    { yes },
+    { yes, accept: flagValues(line, '--accept') },
     {
       collect: async () => facts,
       plan: (known) => planSetup({ ...request, machine: machine.name }, known),

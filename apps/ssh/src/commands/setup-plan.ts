@@ -1,6 +1,6 @@
 import { compareVersions, version } from '#cluster';
 import { adviseInstall, type HostUse, listMissingPackages, type PackageInstallation, planPackages } from '#host';
-import { type Plan, type Refusal, refuse } from '#plans';
+import { type Plan, type Refusal, refuse, type Risk } from '#plans';
 import { type ServerArchitecture } from '#server-archive';
 import { copyingPrograms, installedFolder, type MachineFacts } from './machine-facts';
 import { planNodeLibrary } from './node-library';
@@ -17,6 +17,7 @@ export interface SetupRequest {
   readonly uses: readonly HostUse[];
   /** What else the command does, each as the rest of "It …". */
   readonly effects: readonly string[];
+  readonly risks?: readonly Risk[];
 }
 
 /** Prepares a machine that is in no cluster. */
@@ -54,7 +55,7 @@ export function checkPlatform(machine: string, facts: MachineFacts): ServerArchi
 }
 
 export function planSetup(
-  { machine, goal, uses, effects }: SetupRequest,
+  { machine, goal, uses, effects, risks }: SetupRequest,
   facts: MachineFacts,
 ): SetupPlan | SetupRefusal {
   const architecture = checkPlatform(machine, facts);
@@ -81,6 +82,7 @@ export function planSetup(
   return {
     kind: 'setup',
     lines: [`This makes ${machine} (${system}, ${architecture}) ${goal}. It:`, ...steps.map((step) => `  - ${step}`)],
+    risks,
     question: 'Continue?',
     asksScripts: hasPackages,
     architecture,

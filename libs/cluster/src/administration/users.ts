@@ -1,6 +1,7 @@
 import { type ClusterRoleBinding, type Resource, resources, type RoleBinding } from '#api';
 import { type ObjectClient } from '#client';
 import { type DeepReadonly, ignoring, isDns1123Subdomain, keyOf, UserError } from '#machinery';
+import { nameRisk, type Risk } from '#plans';
 import { teamOf, userNames } from '#teams';
 
 /** A role, and where it applies. */
@@ -85,10 +86,10 @@ export class ClusterUsers {
   }
 
   /**
-   * Describes each binding that names the user, but that `add` and `grant` did not create. Kubernetes applies such a binding to every user who
+   * A risk for each binding that names the user, but that `add` and `grant` did not create. Kubernetes applies such a binding to every user who
    * gets the name.
    */
-  async describeOtherBindings(name: string): Promise<string[]> {
+  async findInheritedRoles(name: string): Promise<Risk[]> {
     const namesUser = ({ metadata, subjects = [] }: Binding): boolean =>
       subjects.some(({ kind, name: subject, namespace = metadata?.namespace }) =>
         kind === 'ServiceAccount'
@@ -98,7 +99,11 @@ export class ClusterUsers {
     const others = (await this.bindings()).filter((one) => one.metadata?.labels?.[LABEL] !== name && namesUser(one));
     return others.map((binding) => {
       const kind = binding.metadata?.namespace === undefined ? 'ClusterRoleBinding' : 'RoleBinding';
-      return `The ${kind} ${keyOf(binding)} gives the role ${binding.roleRef?.name} to whoever has the name ${name}; delete it if it was meant for somebody else.`;
+      return {
+        name: nameRisk('inherit-role', keyOf(binding)),
+        harm: `The ${kind} ${keyOf(binding)} gives the role ${binding.roleRef?.name} to whoever has the name ${name}`,
+        safeWay: 'Delete it if it was meant for somebody else',
+      };
     });
   }
 

@@ -161,7 +161,7 @@ export class RemoteImages {
   private async send(work: (options: SendOptions, report: (sent: SentImage) => void) => Promise<void>): Promise<void> {
     const platforms = this.platforms ?? (await this.checkUpload());
     const line = this.reporter.startProgress();
-    const warn = (message: string): void => {
+    const note = (message: string): void => {
       line.end();
       this.reporter.sayProblem(`Note: ${this.reporter.escape(message)}`);
     };
@@ -173,7 +173,7 @@ export class RemoteImages {
     };
     const onProgress = (bytes: number, share: number): void =>
       line.show(() => `sending ${formatSize(bytes)} (${Math.floor(share * 100)} %)`);
-    const options = { ...this.options, connect: () => this.connect(), platforms, clock: systemClock, onProgress, warn };
+    const options = { ...this.options, connect: () => this.connect(), platforms, clock: systemClock, onProgress, note };
     const upload = (): Promise<void> => withScratch('upload', (scratch) => work({ ...options, scratch }, report));
     try {
       await (this.reporter.duringUpload?.(upload) ?? upload());

@@ -31,7 +31,7 @@ export interface SendOptions {
   readonly clock: Clock;
   /** `share` is from 0 to 1. The compressed size of the layers is not known in advance. */
   readonly onProgress: (sentBytes: number, share: number) => void;
-  readonly warn: (message: string) => void;
+  readonly note: (message: string) => void;
 }
 
 export interface SentImage {
@@ -116,7 +116,7 @@ async function sendImage(
   const layers = new Map(variants.flatMap(listLayers));
   // Not a refusal, because a cross-compiled static program needs nothing from its base image.
   for (const variant of variants)
-    await checkBaseLayer(variant).catch((error) => options.warn(`the image may not start: ${errorMessage(error)}`));
+    await checkBaseLayer(variant).catch((error) => options.note(`the image may not start: ${errorMessage(error)}`));
   const session = randomUUID();
   const retries = new UploadRetries();
   const sentLayers = new Set<string>();
@@ -136,7 +136,7 @@ async function sendImage(
       layer === undefined
         ? { offset: 0, content: Readable.from(configs.filter((one) => digestOf(one) === digest)) }
         : await openLayerAfter(layer.path, kept, (bytes) => (readBytes = bytes));
-    if (offset > 0) options.warn(`resuming a layer after the ${formatSize(offset)} that the server has`);
+    if (offset > 0) options.note(`resuming a layer after the ${formatSize(offset)} that the server has`);
     const before = sentBytes;
     const onBytes = (bytes: number): void => {
       sentBytes = before + bytes;
@@ -167,14 +167,14 @@ async function sendImage(
       for (const digest of missing) await send(client, digest, response);
       rounds++;
       if (missing.length > 0) continue;
-      for (const warning of warnings) options.warn(warning);
+      for (const warning of warnings) options.note(warning);
       return { id, names, layers: layers.size, sentLayers: sentLayers.size, sentBytes };
     } catch (error) {
       const { cause } = error as Error;
       if (cause instanceof ContentError) throw cause;
       const pause = error instanceof ContentError ? undefined : retries.pauseAfter(error);
       if (pause === undefined) throw error;
-      options.warn(`${errorMessage(error)}; trying again`);
+      options.note(`${errorMessage(error)}; trying again`);
       await delay(options.clock, pause);
     }
   }

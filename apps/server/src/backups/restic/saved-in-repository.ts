@@ -43,8 +43,8 @@ export function savedInRepository(
     url,
     read,
     fillsHoles: async () => !(await repository.restoresHoles()),
-    async unpack(directory, warn, { trees, onUnreadable } = {}) {
-      const manifest = await read((archive) => unpack(archive, directory, warn));
+    async unpack(directory, note, { trees, onUnreadable } = {}) {
+      const manifest = await read((archive) => unpack(archive, directory, note));
       const all: StoredTree[] = (manifest.backup.imageNamespaces ?? []).map((namespace) => ({
         tree: `uploads/${namespace}`,
         snapshot: clusterSnapshot,
@@ -63,7 +63,7 @@ export function savedInRepository(
       // One unreadable file fails a whole `restic restore`. To skip only the damaged volumes, run restic once for each volume.
       for (const some of Map.groupBy(wanted, (one) => (onUnreadable ? one.tree : one.snapshot)).values()) {
         try {
-          await fetchTrees(repository, some, directory, warn);
+          await fetchTrees(repository, some, directory, note);
         } catch (error) {
           if (!mayBeDamage(error)) throw error;
           // This throws if the cause is the connection, and not the data.
@@ -83,7 +83,7 @@ async function fetchTrees(
   repository: ResticRepository,
   trees: readonly StoredTree[],
   directory: DataDirectory,
-  warn: (message: string) => void,
+  note: (message: string) => void,
 ): Promise<void> {
   const { unpacked, scratch } = stagingOf(directory);
   const target = join(scratch, 'restic');
@@ -93,7 +93,7 @@ async function fetchTrees(
       throw new UserError(`the backup names the folder ${JSON.stringify(tree)}, which is no volume`);
   await removeDirectory(target);
   await mkdir(target, { mode: 0o700 });
-  if (isArchive) await unpackWorkerArchive(repository.dump(snapshot, archivePath), trees, target, scratch, warn);
+  if (isArchive) await unpackWorkerArchive(repository.dump(snapshot, archivePath), trees, target, scratch, note);
   else
     await repository.restore(
       snapshot,
@@ -119,7 +119,7 @@ async function unpackWorkerArchive(
   trees: readonly StoredTree[],
   target: string,
   scratch: string,
-  warn: (message: string) => void,
+  note: (message: string) => void,
 ): Promise<void> {
   const layout = new ArchiveLayout([dirname(trees[0]!.tree)]);
   const writer = new LayerWriter(target, new SpecialFiles(scratch), 'create', 'tree');
@@ -130,7 +130,7 @@ async function unpackWorkerArchive(
       await writer.add(entry);
     }
     const problem = await writer.finish([]);
-    if (problem !== undefined) warn(`extended attributes are not restored: ${problem}`);
+    if (problem !== undefined) note(`extended attributes are not restored: ${problem}`);
   } finally {
     await writer.abandon();
   }

@@ -1,5 +1,6 @@
 import { version } from '#cluster';
 import { errorMessage, systemClock, terminalText, UserError } from '#machinery';
+import { confirmRisks, type PlanFlags } from '#plans';
 import { type BackupGaps } from '#servers-api';
 import { operations } from '#servers-api/operations';
 import { type Dialog, withInterruption } from '#terminal';
@@ -11,7 +12,7 @@ import { rollingUpgrade, type UpgradedCluster } from './rolling-upgrade';
 import { waitForRunningBackup } from './running-backup';
 import { findWorkers, type UpgradedWorker } from './upgraded-workers';
 
-interface UpgradeOptions {
+interface UpgradeOptions extends Pick<PlanFlags, 'accept'> {
   readonly dataDir: string;
   readonly backup: boolean;
   /** In milliseconds. */
@@ -19,12 +20,12 @@ interface UpgradeOptions {
 }
 
 /** `nestor upgrade`: takes a backup, and restarts one machine at a time with the version that is installed on it. */
-export async function upgradeCluster(dialog: Dialog, { dataDir, backup, timeout }: UpgradeOptions): Promise<void> {
+export async function upgradeCluster(dialog: Dialog, { dataDir, timeout, ...flags }: UpgradeOptions): Promise<void> {
   const server = await readLocalServer(dataDir);
   await withInterruption((interrupted) =>
     withClusterLock(server, 'upgrade', async (store, lost) => {
       const { workers, skipped } = await findWorkers(server);
-      const cluster = upgradedCluster(dialog, server, workers, backup);
+      const cluster = upgradedCluster(dialog, server, workers, flags);
       const signal = AbortSignal.any([interrupted, lost]);
       const options = { version, timeoutMs: timeout, clock: systemClock, signal, say: dialog.say };
       await waitForRunningBackup(() => lockHolder(store, server, 'backup'), options);
@@ -40,7 +41,7 @@ function upgradedCluster(
   dialog: Dialog,
   local: LocalServer,
   workers: ReadonlyMap<string, UpgradedWorker>,
-  wantsBackup: boolean,
+  flags: Pick<UpgradeOptions, 'backup' | 'accept'>,
 ): UpgradedCluster {
   const servers = restartedServers(local);
   return {
@@ -51,16 +52,20 @@ function upgradedCluster(
     health: (name) => workers.get(name)?.health() ?? servers.health(name),
     restart: (name) => workers.get(name)?.restart() ?? servers.restart(name),
     backUp: async () => {
-      if (!wantsBackup) return;
+      if (!flags.backup) return;
       const failed = (error: unknown): BackupGaps => ({ missingVolumes: [], problems: [errorMessage(error)] });
       const { problems, namespaceProblems = [] } = await new ClusterBackups(dialog, local.directory.root)
         .create()
         .catch(failed);
-      for (const problem of namespaceProblems) dialog.note(`Note: ${problem}.`);
-      if (problems.length === 0) return;
-      throw new UserError(
-        `the backup failed, so no server was restarted:\n  ${problems.join('\n  ')}\nCorrect that, or upgrade with --no-backup.`,
-      );
+      if (problems.length > 0)
+        throw new UserError(
+          `the backup failed, so no server was restarted:\n  ${problems.join('\n  ')}\nCorrect that, or upgrade with --no-backup.`,
+        );
+      if (namespaceProblems.length === 0) return;
+      const harm = `If the upgrade fails, its backup cannot bring all data back: ${namespaceProblems.join('; ')}`;
+      await confirmRisks(dialog, flags, [
+        { name: 'incomplete-backup', harm, safeWay: 'Correct that, and upgrade again' },
+      ]);
     },
   };
 }

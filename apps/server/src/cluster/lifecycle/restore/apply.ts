@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { createDataDirectory, serverDirectory, type ServerDirectory, storedVolumes, toUserError } from '#cluster';
 import { errorMessage, UserError } from '#machinery';
 import { readOptional, removeDirectory } from '#host';
-import { printDryRun, runPlan, unlessRefused } from '#plans';
+import { confirmRisks, printDryRun, RisksNotAcceptedError, runPlan, unlessRefused, willAsk } from '#plans';
 import { stagingOf } from '#snapshot';
 import { type Dialog, withInterruption } from '#terminal';
 import { findBackup } from '../../../backups/list-location';
@@ -20,6 +20,7 @@ import { launchServer, resumeServer, type Setup } from '../setup/launch';
 import { beginCheck } from '../setup/machine-checks';
 import { createRecovery } from '../setup/maintenance';
 import { hasLeftovers } from '../setup/removal';
+import { findChoiceRisks } from './choice-risks';
 import { adaptSettings, collectRestore, collectTarget, isDryRunOverSsh, type RestoreOptions } from './collect';
 import { finishRestore } from './finish';
 import { installBackup } from './install-backup';
@@ -39,9 +40,6 @@ export async function restoreServer(dialog: Dialog, backup: string, options: Res
     if (await hasLeftovers(directory)) printDryRun(dialog, { kind: 'cleanup', lines: [cleanup] });
     else await prepare();
   });
-  // `launchServer` only prints an error of the last steps, because the server stays.
-  if (!options.dryRun && !options.foreground && existsSync(recordFile(directory)))
-    throw new UserError('the server runs, but the restore is unfinished; run the command again');
 }
 
 async function resume(
@@ -90,7 +88,8 @@ async function prepareRestore(
   const refusal = checkTarget(target);
   if (refusal !== undefined) throw new UserError(refusal.message);
   const address = checkedAddress(options.address);
-  const url = await findBackup(backup, { ...options, signal }, note);
+  const choice = await findBackup(backup, { ...options, signal }, note);
+  const { url } = choice;
   const isNew = !existsSync(directory.root);
   try {
     if (!dryRun) await createDataDirectory(directory).then(() => removeDirectory(directory.restore));
@@ -105,16 +104,19 @@ async function prepareRestore(
           dryRun: true,
         });
         unlessRefused(planRestore(early));
+        if (!willAsk(dialog, options, {}))
+          await confirmRisks(dialog, options, findChoiceRisks(choice, inspected[1].clusters));
       }
       return stageWithStore(directory, saved, note, skipUnreadable);
     });
     const facts = await collectRestore(directory, { ...target, address, url }, staged, store, options);
-    const { name, settings } = unlessRefused(planRestore(facts));
+    const plan = unlessRefused(planRestore(facts));
+    const { name, settings } = plan;
     const machine = { name, address };
-    const { self, cluster, files } = await adaptSettings(dialog, directory, staged, machine, settings, options);
+    const { self, cluster, files, risks } = await adaptSettings(dialog, directory, staged, machine, settings, options);
     return await runPlan(dialog, options, {
       collect: async () => facts,
-      plan: planRestore,
+      plan: () => ({ ...plan, risks: [...findChoiceRisks(choice, store.clusters), ...risks] }),
       apply: async ({ others, workers }): Promise<Setup> => {
         const recovery = createRecovery(machine, []);
         const origin = { backup: summarize(url, staged), clusters: store.clusters, restoredAt: recovery.time };
@@ -137,6 +139,7 @@ async function prepareRestore(
   } catch (error) {
     if (!dryRun) await removeDirectory(directory.restore);
     if (!dryRun && isNew && existsSync(directory.root)) await rmdir(directory.root);
+    if (error instanceof RisksNotAcceptedError) throw error;
     const advice =
       error instanceof UnreadableDataError
         ? ' If the repository is damaged, --skip-unreadable restores all but the volumes and images that need the damaged data.'

@@ -11,6 +11,7 @@ import {
   version,
 } from '#cluster';
 import { formatTime } from '#machinery';
+import { type Risk } from '#plans';
 import { type Dialog } from '#terminal';
 import { ConfigFile } from '../../../../../composition';
 import { describeGaps } from '../../../backups/backup-catalog';
@@ -107,7 +108,7 @@ export async function collectRestore(
 
 /**
  * Adapts the backup's settings to this machine, and changes nothing.
- * @returns the identities, and the files of settings by path
+ * @returns the identities, the files of settings by path, and the risks of this machine
  * @throws UserError if the machine cannot follow those settings
  */
 export async function adaptSettings(
@@ -117,7 +118,12 @@ export async function adaptSettings(
   machine: ServerAddress,
   changes: readonly SettingChange[],
   options: RestoreOptions,
-): Promise<{ self: ServerIdentity; cluster: ClusterIdentity; files: ReadonlyMap<string, string> }> {
+): Promise<{
+  self: ServerIdentity;
+  cluster: ClusterIdentity;
+  files: ReadonlyMap<string, string>;
+  risks: readonly Risk[];
+}> {
   const file = new ConfigFile(staged.config.text, "the backup's cluster.yaml");
   const values = new Map(file.values);
   for (const { key, value } of changes) {
@@ -138,5 +144,5 @@ export async function adaptSettings(
   };
   check.add(...checkPublicAddress(config, machine.address));
   check.conclude(dialog);
-  return { self, cluster, files };
+  return { self, cluster, files, risks: check.risks };
 }

@@ -26,10 +26,10 @@ export interface SavedStore {
 export async function stageWithStore(
   directory: ServerDirectory,
   saved: SavedBackup,
-  warn: (message: string) => void,
+  note: (message: string) => void,
   skipsUnreadable: boolean,
 ): Promise<[StagedBackup, SavedStore]> {
-  const staged = await stageBackup(directory, saved, warn, skipsUnreadable);
+  const staged = await stageBackup(directory, saved, note, skipsUnreadable);
   const { unpacked, scratch } = stagingOf(directory);
   const encryption = await readOptional(join(unpacked, encryptionEntry));
   return [staged, await readStore(staged, join(unpacked, storeEntry), encryption, scratch)];

@@ -14,6 +14,7 @@ import {
 import { isWithin, makePrivateDirectory, readOptional, writeFileAtomically } from '#host';
 import { UserError } from '#machinery';
 import { hostAddresses, SettingsError } from '#process';
+import { confirmRisks } from '#plans';
 import { type Dialog, withInterruption } from '#terminal';
 import { type ClusterConfig, type ConfigFlags, readConfigFile, resolveConfig } from '../../../../../composition';
 import { locationOptionsOf } from '../../../backups/open-location';
@@ -39,13 +40,12 @@ export async function initServer(dialog: Dialog, options: InitOptions): Promise<
   if (existsSync(directory.serverFile)) check.conclude();
   await withInterruption(async (signal) => {
     if (existsSync(directory.serverFile)) return resume(dialog, directory, options, signal);
-    await launchServer(
-      dialog,
-      directory,
-      () => planServer(dialog, check, directory, options),
-      options.foreground,
-      signal,
-    );
+    const plan = async (): Promise<Setup> => {
+      const setup = await planServer(dialog, check, directory, options);
+      await confirmRisks(dialog, options, check.risks);
+      return setup;
+    };
+    await launchServer(dialog, directory, plan, options.foreground, signal);
   }).catch(throwForUser);
 }
 

@@ -15,6 +15,7 @@ import { errorMessage, UserError } from '#machinery';
 import { SettingsError } from '#process';
 import { operations } from '#servers-api/operations';
 import { type SavedConfig } from '#snapshot';
+import { confirmRisks, type PlanFlags } from '#plans';
 import { type Dialog, withInterruption } from '#terminal';
 import { ClusterConfig, ConfigFile } from '../../../../../composition';
 import { checkPublicAddress, type HostCheck } from '../../../machine/host-check';
@@ -37,7 +38,7 @@ import {
   checkNetworks,
 } from './machine-checks';
 
-export interface ServerJoinOptions {
+export interface ServerJoinOptions extends Pick<PlanFlags, 'yes' | 'accept'> {
   readonly dataDir: string;
   readonly address?: string;
   readonly nodeName?: string;
@@ -104,6 +105,7 @@ async function planServer(
   const runtime = await checkForSettings(dialog, check, directory, config, plan);
   check.add(...checkPublicAddress(config, address));
   check.conclude(dialog);
+  await confirmRisks(dialog, options, check.risks);
   const self: ServerIdentity = { name, address, runtime, storeState: 'existing', recoveries: invitation.recoveries };
   checkVirtualAddress(config, self);
   const overlayPort = runtime === 'fake' ? undefined : findOverlayPort(config);

@@ -106,7 +106,12 @@ async function launch(
     }
     throw new UserError(`${errorMessage(error)}\nAll changes were rolled back.`, { cause: error });
   }
-  await setup.finish().catch((error: unknown) => printError(dialog, error));
+  await setup.finish().catch((error: unknown) => {
+    // In the foreground, the server must keep running.
+    if (isForeground) return printError(dialog, error);
+    const advice = 'The server runs, but the command is unfinished; run it again.';
+    throw new UserError(`${errorMessage(error)}\n${advice}`, { cause: error });
+  });
   return running;
 }
 
@@ -187,7 +192,7 @@ export async function waitUntilReady(
         ? 'it does not respond'
         : (waiting?.problem ?? membershipProblem ?? (await nodeProblem(directory, name)));
     if (problem === undefined) {
-      for (const text of status?.sections['firewall']?.problems ?? []) dialog.note(`Warning: ${text}`);
+      for (const text of status?.sections['firewall']?.problems ?? []) dialog.note(`Note: ${text}`);
       return waitForOwnApis(directory, signal);
     }
     if (!reported.has(subject)) {

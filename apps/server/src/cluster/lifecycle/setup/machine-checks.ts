@@ -80,7 +80,7 @@ async function collectFindings(
     findFirewallObstacles(firewall).catch(({ message }: Error) => [`cannot read the firewall: ${message}`]),
     check.require(uses),
   ]);
-  check.add(...obstacles.map((problem) => ({ problem, isWarning: true })));
+  check.add(...obstacles.map((problem) => ({ problem, isNote: true })));
   await check.attempt(() => checkOverlay(config));
   await check.attempt(() => checkPool(directory, config.options.replicatedVolumes));
   if (!existsSync(directory.serverFile)) await check.attempt(() => withServerPorts(config, () => Promise.resolve()));
@@ -92,7 +92,7 @@ async function collectFindings(
   if (enabled.some((name) => !hasExternalDatabase(config, name))) {
     const { findPrograms } = await import('#postgres');
     await findPrograms(undefined, undefined).catch(({ message }: Error) =>
-      check.add({ problem: message, package: 'postgresql', isWarning: true }),
+      check.add({ problem: message, package: 'postgresql', isNote: true }),
     );
   }
   return runtime;

@@ -13,6 +13,7 @@ import {
   objectKey,
   pollUntil,
   systemClock,
+  terminalText,
   UserError,
 } from '#machinery';
 import { type PlanFlags, runPlan } from '#plans';
@@ -43,7 +44,10 @@ export function takeOverMachines(dialog: Dialog, options: PlanFlags & { readonly
   ).catch(adviseOnWebhooks);
 }
 
-/** Each step can be repeated. The data is on this server before an object says so, and before a pod can be scheduled here. */
+/**
+ * Each step can be repeated. The data is on this server before an object says so, and before a pod can be scheduled here.
+ * @throws UserError after all other steps, if a pod or a replicated volume is missing
+ */
 export async function applyTakeOver(
   dialog: Dialog,
   directory: ServerDirectory,
@@ -61,24 +65,32 @@ export async function applyTakeOver(
     if (plan.uncordons)
       await client.patch(resources.nodes, { namespace: '', name: self }, 'merge', { spec: { unschedulable: null } });
   };
+  const podFailures = new Set<string>();
   const changeObjects = async (): Promise<void> => {
     for (const volume of journal.volumes) await replaceVolume(client, volume, lost);
     await movePrimaries(client, self, plan);
     await uncordon();
     for (const name of lost) await deleteMachine(client, name, restoredAt);
-    for (const pod of journal.pods) await createPod(dialog, client, pod);
+    for (const pod of journal.pods) await createPod(client, pod, podFailures);
   };
   await despiteLostWebhooks(dialog, changeObjects, () => uncordon().then(() => releasePods(client, lost)));
   for (const name of lost) await removeDirectory(join(heldFolder(directory), name));
   await rm(journalFile(directory));
-  await waitForPool(dialog, client, plan, facts);
-  dialog.say(`${self} has taken over from ${lost.join(', ')}.`);
+  const failures = [...podFailures, ...(await waitForPool(dialog, client, plan, facts))];
+  const outcome = `${self} has taken over from ${lost.join(', ')}`;
+  if (failures.length > 0) throw new UserError(`${outcome}, but:\n  ${failures.map(terminalText).join('\n  ')}`);
+  dialog.say(`${outcome}.`);
 }
 
-async function createPod({ note }: Dialog, client: ObjectClient, pod: TakeOverJournal['pods'][number]): Promise<void> {
+/** A pod that the API refuses must not keep the others from starting, so this only adds it to `failures`. */
+async function createPod(
+  client: ObjectClient,
+  pod: TakeOverJournal['pods'][number],
+  failures: Set<string>,
+): Promise<void> {
   await ignoring(client.create(resources.pods, pod), 'AlreadyExists').catch((error: unknown) => {
     if (!(error instanceof ApiError) || error.code >= 500) throw error;
-    note(`Warning: the pod ${keyOf(pod)} cannot be created again: ${error.message}`);
+    failures.add(`the pod ${keyOf(pod)} cannot be created again: ${error.message}; create it from your own manifest`);
   });
 }
 
@@ -179,13 +191,14 @@ async function deleteMachine(client: ObjectClient, name: string, restoredAt: num
   await deletePodsAtOnce(client, (await client.list(resources.pods, { fieldSelector: `spec.nodeName=${name}` })).items);
 }
 
+/** @returns a sentence for each volume that has not arrived */
 async function waitForPool(
-  { say, note }: Dialog,
+  { say }: Dialog,
   client: ObjectClient,
   { replicated }: TakeOverPlan,
   { self, sizes }: TakeOverFacts,
-): Promise<void> {
-  if (replicated.length === 0) return;
+): Promise<string[]> {
+  if (replicated.length === 0) return [];
   say('  waiting for: the replicated volumes');
   const bytes = replicated.reduce((sum, name) => sum + sizes.get(name)!, 0);
   const listWaiting = async () =>
@@ -193,8 +206,8 @@ async function waitForPool(
       ({ metadata, status }) => replicated.includes(metadata.name) && !status.copies[self]?.isWritable,
     );
   await pollUntil(systemClock, pollingForPool(bytes), async () => (await listWaiting()).length === 0);
-  for (const { spec, status } of await listWaiting()) {
+  return (await listWaiting()).map(({ spec, status }) => {
     const reason = status.copies[self]?.error ?? 'its files are still being copied';
-    note(`Warning: the volume of ${spec.claim} is not in the pool: ${reason}; see nestor status.`);
-  }
+    return `the volume of ${spec.claim} is not in the pool: ${reason}; see nestor status`;
+  });
 }

@@ -98,7 +98,7 @@ export async function runSavedWorker(dialog: Dialog, { dataDir }: { readonly dat
 }
 
 /** The agent would wait for the bus without a word. This is only a note, because a cluster that was set up by hand may use another port. */
-async function warnOfFirewall(dialog: Dialog, servers: readonly string[]): Promise<void> {
+async function noteBlockedBus(dialog: Dialog, servers: readonly string[]): Promise<void> {
   const hosts = servers.map((url) => new URL(url).hostname.replace(/^\[|]$/g, ''));
   const results = await Promise.all(hosts.map((host) => tryConnect(host, serverPorts.nats, 2_000)));
   if (results.some((result) => result !== 'silent')) return;
@@ -129,10 +129,10 @@ async function runWorker(
     const { RUNTIME = 'docker', OVERLAY } = { ...process.env, ...settings };
     const check = new HostCheck(dataDir);
     const uses = listNodeUses(options.kubelet ? 'kubelet' : RUNTIME, OVERLAY);
-    // With Docker this is only a warning, because users in the group `docker` can run containers without root.
+    // With Docker this is only a note, because users in the group `docker` can run containers without root.
     const withoutRoot = {
       problem: 'the network of pods needs root; run the command with sudo',
-      isWarning: RUNTIME === 'docker',
+      isNote: RUNTIME === 'docker',
     };
     if (uses.length > 0 && process.getuid?.() !== 0) check.add(withoutRoot);
     else await check.require(uses);
@@ -166,14 +166,18 @@ async function runWorker(
     }).catch((error: unknown) => {
       throw new UserError(errorMessage(error));
     });
-    const access = { server, caPem: identity.caPem, credentials: identity.current(), name: `system:node:${nodeName}` };
-    await writeFileAtomically(join(identityDirectory(dataDir), 'kubelet.conf'), kubeconfig(access));
-    if (isFirstJoin && !options.identityOnly && (await isNameTaken(dialog, dataDir, nodeName))) {
+    const access = { caPem: identity.caPem, credentials: identity.current(), name: `system:node:${nodeName}` };
+    const useServer = (url: string): Promise<void> =>
+      writeFileAtomically(join(identityDirectory(dataDir), 'kubelet.conf'), kubeconfig({ ...access, server: url }));
+    await useServer(server);
+    const isNew = isFirstJoin && !options.identityOnly;
+    const nameProblem = isNew ? await findNameProblem(dataDir, nodeName, servers, useServer) : undefined;
+    if (nameProblem !== undefined) {
       await identity.stop();
       for (const file of ['client.pem', 'kubelet.conf']) await rm(join(identityDirectory(dataDir), file));
-      throw new UserError(`another machine runs as the node ${nodeName}; choose another name with --node-name`);
+      throw new UserError(nameProblem);
     }
-    if (!options.identityOnly && !options.behindNat) await warnOfFirewall(dialog, servers);
+    if (!options.identityOnly && !options.behindNat) await noteBlockedBus(dialog, servers);
     if (options.nodeLabel.length + options.nodeTaint.length > 0)
       await register(dialog, dataDir, nodeName, registration);
     if (options.systemd) {
@@ -241,15 +245,27 @@ function asNode<T>(dataDir: string, use: (client: ObjectClient) => Promise<T>): 
   return asAdministrator({ dataDir, kubeconfig: join(identityDirectory(dataDir), 'kubelet.conf') }, use);
 }
 
-/** Asks only the first server. If that fails, it warns and resolves with false, because the join can use the other servers. */
-function isNameTaken(dialog: Dialog, dataDir: string, name: string): Promise<boolean> {
-  const limit = AbortSignal.timeout(REGISTER_MS);
-  return asNode(dataDir, (client) => unlessAborted(limit, () => hasRunningAgent(client, name, limit))).catch(
-    (error: unknown) => {
-      dialog.note(`Note: cannot check whether another machine has the name ${name}: ${errorMessage(error)}`);
-      return false;
-    },
-  );
+/** Two machines with one name would both run its pods. @param useServer points the node's kubeconfig at a server */
+async function findNameProblem(
+  dataDir: string,
+  name: string,
+  servers: readonly string[],
+  useServer: (url: string) => Promise<void>,
+): Promise<string | undefined> {
+  const failures: string[] = [];
+  for (const server of servers) {
+    await useServer(server);
+    const limit = AbortSignal.timeout(REGISTER_MS);
+    try {
+      const isTaken = await asNode(dataDir, (client) =>
+        unlessAborted(limit, () => hasRunningAgent(client, name, limit)),
+      );
+      return isTaken ? `another machine runs as the node ${name}; choose another name with --node-name` : undefined;
+    } catch (error) {
+      failures.push(`${server}: ${errorMessage(error)}`);
+    }
+  }
+  return `cannot check whether another machine has the name ${name} (${failures.join('; ')}); run the command again when a server responds`;
 }
 
 async function register(dialog: Dialog, dataDir: string, name: string, registration: Registration): Promise<void> {
