@@ -144,6 +144,10 @@ describe('backups and upgrades of three servers', () => {
     await eventually(async () => expect(await lab.sh('host3', 'nestor status')).toMatch(lacking), START_MS);
   });
 
+  it('does not upgrade with a backup that lacks that volume', async () => {
+    await expect(lab.sh('host1', 'nestor upgrade')).rejects.toThrow('add --accept incomplete-backup');
+  });
+
   it('does not upgrade if the backup cannot be written', async () => {
     const move = (from: string, to: string): Promise<string> =>
       lab.sh('host1', `sed -i 's|s3://${from}|s3://${to}|' /var/lib/nestor/cluster.yaml`);

@@ -192,7 +192,7 @@ describe('the commands of docs/operate/three-machines.md', () => {
       expect(await database.query('select inet_client_addr()')).toBe('127.0.0.1');
     });
 
-    it('upgrades without restarting the database, whatever another namespace does to the backup', async () => {
+    it('upgrades without restarting the database, if a gap in the backup of another namespace is accepted', async () => {
       await lab.sh(
         'host1',
         `kubectl apply -f test/server/careless-tenant.yaml
@@ -201,7 +201,7 @@ describe('the commands of docs/operate/three-machines.md', () => {
       );
       const started = await database.query('select pg_postmaster_start_time()');
       await lab.waitUntilHealthy('host1');
-      const output = await run({ host: 'host1', script: 'nestor upgrade 2>&1' });
+      const output = await run({ host: 'host1', script: 'nestor upgrade --accept incomplete-backup 2>&1' });
       expect(output.match(/is healthy/g)).toHaveLength(3);
       expect(output).toContain('has an incomplete copy of the volume tenant/deep on host1');
       await lab.waitUntilHealthy('host3');

@@ -189,5 +189,8 @@ function explain(error: unknown, path: string, outcome: string): unknown {
   const known =
     error instanceof ArchiveError ? `${path} ${error.message}` : reasons[isAborted ? 'ABORT_ERR' : `${code}`];
   if (known === undefined && !(error instanceof UserError) && syscall === undefined) return error;
-  return new UserError(`${(known ?? errorMessage(error)).replace(/\.$/, '')}. ${outcome}`, { cause: error });
+  const message = known ?? errorMessage(error);
+  // A list of risks ends with a flag, which the user must be able to copy.
+  const ended = message.includes('\n') ? `${message}\n` : `${message.replace(/\.$/, '')}. `;
+  return new UserError(`${ended}${outcome}`, { cause: error });
 }
