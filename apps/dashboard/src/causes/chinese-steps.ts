@@ -49,6 +49,7 @@ export const chineseSteps: Catalogue['steps'] = {
   'fill-node-volumes': '从含有这些卷的备份中补回 {machine} 缺失的卷',
   'restore-node-volumes': '从备份将这些卷恢复到 {targetNode}',
   'list-volumes': '查看所有卷的副本',
+  'grow-claim': '将卷申领扩容至 {newSize}',
   'promote-standby': '使用 {standby} 上的副本继续运行（不含之后的写入）',
   'roll-back-volume': '回退到该快照（不含之后的写入）',
   'copy-snapshot': '在新的申领中查看该快照',

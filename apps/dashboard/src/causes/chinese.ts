@@ -179,7 +179,8 @@ export const chinese: Catalogue = {
     },
     'claim-beyond-size': {
       summary: '此 PVC 的数据超过了其容量。磁盘将满时，向其写入的 Pod 会被停止。',
-      nextStep: '请调高申领的存储请求，或删除文件。没有控制器的 Pod 仍可挂载它。',
+      nextStep:
+        '请删除文件，或为此 PVC 扩容。在 Compose 项目中，请调高该卷的 x-nestor.size。没有控制器的 Pod 仍可挂载它。',
     },
     'claim-fills-disk': {
       summary: '此 PVC 占满了节点的磁盘，因此向其写入的 Pod 已被停止。',

@@ -203,7 +203,9 @@ export const englishCauses = {
   'claim-beyond-size': {
     summary:
       'The claim holds more than its size. While its disk is nearly full, the pods that write to it are stopped.',
-    nextStep: "Raise the claim's storage request, or delete files. A pod without a controller can still mount it.",
+    nextStep:
+      "Delete files, or expand the claim. In a Compose project, raise the volume's x-nestor.size. A pod without a controller can still mount it.",
+    steps: ['grow-claim'],
   },
   'claim-fills-disk': {
     summary: 'The claim has filled the disk of its node, so the pods that write to it are stopped.',

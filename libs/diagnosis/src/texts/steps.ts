@@ -323,6 +323,12 @@ export const stepDefinitions = {
     needs: inNamespace('list', 'servers.nestor.dev', 'volumes'),
     isInspection: true,
   },
+  'grow-claim': {
+    purpose: 'Expand the claim to {newSize}',
+    command: 'kubectl patch pvc {claim} -n {namespace} -p {patch}',
+    runsOn: 'api',
+    needs: inNamespace('patch', '', 'persistentvolumeclaims'),
+  },
   'promote-standby': {
     purpose: 'Go on with the copy on {standby}, without the later writes',
     command: 'nestor volume promote {target}',
