@@ -7,7 +7,7 @@ import { findPortChanges, hostsOf, selectBlocking } from '../control/handover';
 import { listAwaited } from '../control/lifecycle';
 import { hasData } from '../control/snapshot';
 import { canRoll } from '../control/workload-control';
-import { isNewCopy, seedCopy } from '../copies/seed-copy';
+import { prepareData } from '../copies/prepare-data';
 import { checkSites, type Site } from '../sites/check-sites';
 import { type SiteNetwork } from '../sites/site-network';
 import { whileHoldingVersions } from '../state/held-versions';
@@ -159,30 +159,17 @@ async function deploy(
 ): Promise<ReleaseOutcome | undefined> {
   if (makesRelease(session, request))
     return isAtRest(session, prepared, records) ? reportUnchanged(session, prepared) : submitUp(session, prepared, git);
-  await prepareCopy(session, project, request, prepared);
+  // It comes after the builds, so that a failed build costs the original of a copy no pause.
+  await prepareData(session, project, {
+    externals: prepared.plan.externals,
+    emptyVolumes: request.emptyVolumes === true,
+  });
   const { content, existing } = prepared;
   const rollout = await openFilesRollout(session, content, existing);
   await holdVersions(session, prepared, () =>
     runRollout(session, rollout, { waitMs: content.flags.waitTimeout * 1000 }),
   );
   return undefined;
-}
-
-/** It comes after the builds, so that a failed build costs the original no pause. */
-async function prepareCopy(
-  session: Session,
-  project: Project,
-  request: UpRequest,
-  { plan, existing }: PreparedUp,
-): Promise<void> {
-  const { copy, cluster, reporter } = session;
-  if (copy === undefined || cluster.local?.copies === undefined) return;
-  const emptyVolumes = request.emptyVolumes === true;
-  const isNew = isNewCopy(existing);
-  if (emptyVolumes && !isNew)
-    reporter.note(undefined, '--empty-volumes has no effect, because the copy exists; down --volumes deletes its data');
-  if (isNew || plan.externals.length > 0)
-    await seedCopy(session, cluster.local.copies, copy, { project, externals: plan.externals, emptyVolumes });
 }
 
 function holdVersions(session: Session, { content, existing }: PreparedUp, work: () => Promise<void>): Promise<void> {

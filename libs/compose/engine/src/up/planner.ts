@@ -15,7 +15,7 @@ import {
 import { type Pins } from '#images/pins';
 import { type DeepReadonly, jsonEquals, UserError } from '#machinery';
 import { checkFreeDomains, keepCertificates, selectBlocking } from '../control/handover';
-import { locateInWorktree } from '../copies/worktrees';
+import { locateInWorktree } from '../state/worktrees';
 import { ensureNamespace } from '../state/namespace';
 import { type LivePod } from '../state/pod-state';
 import { isClaim, isCurrent, isWorkload, type LiveObject, type ProjectObjects } from '../state/project-objects';
