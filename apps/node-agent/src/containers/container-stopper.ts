@@ -5,7 +5,7 @@ import { type ContainerRuntime } from '#runtime';
 import { type Logger } from '#telemetry';
 import { NodePods } from '../node/node-pods';
 import { type PodAction } from '../pod-model/pod-action';
-import { fieldPathOf, findContainer, type PodObject, uidOf } from '../pod-model/pod-containers';
+import { fieldPathOf, findContainer, type PodObject, stopSignalOf, uidOf } from '../pod-model/pod-containers';
 import { ContainerHooks } from '../probes/container-hooks';
 import { CLOCK, LOGGER, RECORDER, RUNTIME } from '../tokens';
 
@@ -52,7 +52,7 @@ export class ContainerStopper {
       if (stopping.get(id) !== deadline) return;
       const spent = clock.monotonic() - startedAt;
       const left = spent === 0 ? graceMs : Math.max(minimumGraceMs, graceMs - spent);
-      await this.runtime.stopContainer(id, Math.ceil(left / 1000), container?.lifecycle?.stopSignal);
+      await this.runtime.stopContainer(id, Math.ceil(left / 1000), container && stopSignalOf(pod, container));
     } catch (error) {
       this.logger.warn({ err: error, container: name, containerId: id }, 'container not stopped');
       await delay(clock, retryMs);

@@ -2,7 +2,7 @@ import path from 'node:path';
 import { type SeccompProfile, type SecurityContext } from '#api';
 import { type ImageStatus } from '#images';
 import { type DeepReadonly, goQuote } from '#machinery';
-import { userAnnotation } from '#pods';
+import { containerUserPrefix, userAnnotation } from '#pods';
 import { type ContainerSecurity } from '#runtime';
 import { configError } from '../pod-model/errors';
 import { type ContainerSpec, type PodObject, podText } from '../pod-model/pod-containers';
@@ -43,8 +43,8 @@ export function containerSecurity(
   };
 }
 
-function annotatedUser({ metadata, spec }: PodObject, { securityContext }: ContainerSpec): { user?: string } {
-  const user = metadata?.annotations?.[userAnnotation];
+function annotatedUser({ metadata, spec }: PodObject, { name, securityContext }: ContainerSpec): { user?: string } {
+  const user = metadata?.annotations?.[`${containerUserPrefix}${name}`] ?? metadata?.annotations?.[userAnnotation];
   const mustNotBeRoot = securityContext?.runAsNonRoot ?? spec?.securityContext?.runAsNonRoot;
   return user && mustNotBeRoot !== true ? { user } : {};
 }

@@ -1,5 +1,6 @@
 import { type Container, type EphemeralContainer, type Pod, type VolumeMount } from '#api';
 import { type DeepReadonly } from '#machinery';
+import { stopSignalPrefix } from '#pods';
 import { type RuntimeInfo } from '#runtime';
 
 export type PodObject = DeepReadonly<Pod>;
@@ -69,4 +70,9 @@ export function wantsRecursiveReadOnly({ recursiveReadOnly }: DeepReadonly<Volum
 export function hasStarted({ status }: PodObject): boolean {
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   return containers.some(({ containerID }) => containerID !== undefined);
+}
+
+/** Undefined if the image decides. */
+export function stopSignalOf({ metadata }: PodObject, container: ContainerSpec): string | undefined {
+  return container.lifecycle?.stopSignal ?? metadata?.annotations?.[`${stopSignalPrefix}${container.name}`];
 }

@@ -1,6 +1,6 @@
-import { type PodStatus } from '#api';
-import { compareText, type DeepReadonly, formatTime } from '#machinery';
-import { qosClassOf } from '#pods';
+import { type PodCondition, type PodStatus } from '#api';
+import { compareText, type DeepReadonly, formatTime, withTransitionTime } from '#machinery';
+import { postStartCondition, qosClassOf, survivesPostStartAnnotation } from '#pods';
 import { conditionsOf, initializedVerdict } from './conditions';
 import { containerStatusOf, endedStatuses } from './container-status';
 import { phaseOf } from './phase';
@@ -68,7 +68,7 @@ export function computeStatus(
     phase: isEnding ? (previous?.phase ?? 'Pending') : phase,
     conditions: [
       ...conditionsOf({ pod, phase, init, main, hasSandbox, disruption, isRestartingAll, current }, view.now),
-      ...(isTerminal ? [] : view.resize.conditions),
+      ...(isTerminal ? [] : [...view.resize.conditions, ...postStartConditions(view, previous)]),
     ],
     ...(verdict === undefined || isEnding ? keep(previous) : { reason: verdict.reason, message: verdict.message }),
     hostIP: node.hostIp,
@@ -81,6 +81,13 @@ export function computeStatus(
     qosClass: qosClassOf(pod),
     ...podResourceStatus(view.pod, view.resize.applied),
   };
+}
+
+function postStartConditions(view: PodView, previous: DeepReadonly<PodStatus> | undefined): PodCondition[] {
+  if (view.pod.metadata?.annotations?.[survivesPostStartAnnotation] === undefined) return [];
+  const hooks = view.containers.flatMap(({ id, state }) => (state === 'running' && view.health(id).postStart) || []);
+  const hook = hooks.find(({ reason }) => reason === 'Failed') ?? hooks[0];
+  return hook ? [withTransitionTime(previous, { type: postStartCondition, status: 'True', ...hook }, view.now)] : [];
 }
 
 function byName(a: { name: string }, b: { name: string }): number {

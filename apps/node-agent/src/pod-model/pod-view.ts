@@ -10,6 +10,8 @@ export interface ContainerHealth {
   readonly isReady: boolean;
   /** The probe whose failure requires a restart. */
   readonly failedProbe?: 'liveness' | 'startup';
+  /** Absent if the postStart hook has succeeded, or there is none. */
+  readonly postStart?: { readonly reason: 'Running' | 'Failed'; readonly message?: string };
 }
 
 export interface Waiting {

@@ -1,6 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type EventRecorder } from '#controller';
-import { type Clock, delay, waitAtMost } from '#machinery';
+import { type Clock, waitAtMost } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
@@ -51,9 +51,14 @@ export class ContainerHooks {
   ): Promise<void> {
     const hook = container.lifecycle?.[kind];
     if (hook === undefined) return;
-    const target = { containerId: id, container, ip: this.config.reachesPods ? (ip ?? this.config.nodeIp) : undefined };
+    const target = {
+      containerId: id,
+      container,
+      ip: this.config.reachesPods ? (ip ?? this.config.nodeIp) : undefined,
+      mayChangeUser: !hasCheckedUser(pod, container),
+    };
     try {
-      await runHook(this.runtime, hook, target, timeoutMs, (ms) => delay(this.clock, ms, signal));
+      await runHook({ runtime: this.runtime, clock: this.clock, signal }, hook, target, timeoutMs);
     } catch (error) {
       if (signal.aborted) throw error;
       const name = kind === 'postStart' ? 'PostStartHook' : 'PreStopHook';
@@ -62,4 +67,12 @@ export class ContainerHooks {
       throw error;
     }
   }
+}
+
+/** Whether the pod's spec decides the user of a container, so that admission may have checked it. */
+function hasCheckedUser({ spec }: PodObject, container: ContainerSpec): boolean {
+  return [container.securityContext, spec?.securityContext].some(
+    (context) =>
+      context?.runAsUser !== undefined || context?.runAsGroup !== undefined || context?.runAsNonRoot === true,
+  );
 }

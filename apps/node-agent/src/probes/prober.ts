@@ -1,6 +1,7 @@
 import { type IntOrString, type LifecycleHandler, type Probe } from '#api';
-import { type DeepReadonly, errorMessage, formatDuration, goQuote } from '#machinery';
-import { type ContainerRuntime } from '#runtime';
+import { type Clock, type DeepReadonly, delay, errorMessage, formatDuration, goQuote } from '#machinery';
+import { decodeHookSteps, type HookStep } from '#pods';
+import { type ContainerRuntime, execBounded } from '#runtime';
 import { expand } from '../pod-model/expand';
 import { type ContainerSpec } from '../pod-model/pod-containers';
 import { tcpConnect } from './dial';
@@ -67,25 +68,28 @@ async function execProbe(
 export interface HookTarget extends Omit<ProbeTarget, 'ip'> {
   /** Undefined for simulated pods, whose addresses may belong to other machines: HTTP requests succeed without being sent. */
   readonly ip: string | undefined;
+  /** Whether a step of the hook may run as another user than the container. */
+  readonly mayChangeUser: boolean;
 }
 
-/** Runs a postStart or preStop hook, and rejects if it fails. A `sleep` hook calls `wait`. */
+interface HookRun {
+  readonly runtime: ContainerRuntime;
+  readonly clock: Clock;
+  /** Ends a `sleep` hook, and keeps further steps from starting. */
+  readonly signal: AbortSignal;
+}
+
+/** Runs a postStart or preStop hook, and rejects if it fails. */
 export async function runHook(
-  runtime: ContainerRuntime,
+  run: HookRun,
   hook: DeepReadonly<LifecycleHandler>,
-  { containerId, container, ip }: HookTarget,
+  target: HookTarget,
   timeoutMs: number,
-  wait: (ms: number) => Promise<void>,
 ): Promise<void> {
-  if (hook.sleep !== undefined) return wait(Number(hook.sleep.seconds) * 1000);
-  if (hook.exec !== undefined) {
-    const command = hook.exec.command ?? [];
-    const { exitCode, stdout, stderr, timedOut } = await runtime.execSync(containerId, command, timeoutMs);
-    if (timedOut) throw new Error(`command '${command.join(' ')}' timed out`);
-    const output = Buffer.concat([stdout, stderr]).toString('utf8');
-    if (exitCode !== 0) throw new Error(`command '${command.join(' ')}' exited with ${exitCode}: ${output}`);
-    return;
-  }
+  const { container, ip } = target;
+  if (hook.sleep !== undefined) return delay(run.clock, Number(hook.sleep.seconds) * 1000, run.signal);
+  if (hook.exec !== undefined)
+    for (const step of decodeHookSteps(hook.exec.command ?? [])) await runStep(run, step, target, timeoutMs);
   if (hook.httpGet !== undefined && ip !== undefined) {
     const port = resolvePort(hook.httpGet.port, container);
     const target = httpTarget(hook.httpGet, port, ip, 'kube-lifecycle/1.36');
@@ -93,6 +97,26 @@ export async function runHook(
     // As upstream, any HTTP response is a success.
     if (outcome !== 'success' && !message.startsWith('HTTP probe failed with statuscode')) throw new Error(message);
   }
+}
+
+async function runStep(
+  { runtime, clock, signal }: HookRun,
+  { command, user }: HookStep,
+  { containerId, mayChangeUser }: HookTarget,
+  timeoutMs: number,
+): Promise<void> {
+  signal.throwIfAborted();
+  const subject = `command '${command.join(' ')}'`;
+  if (user !== undefined && !mayChangeUser)
+    throw new Error(
+      `${subject} cannot run as ${user}, because the container has runAsUser, runAsGroup or runAsNonRoot`,
+    );
+  const { exitCode, stdout, stderr, timedOut } = await (user === undefined
+    ? runtime.execSync(containerId, command, timeoutMs)
+    : execBounded(clock, command, timeoutMs, (options) => runtime.exec(containerId, { ...options, user })));
+  if (timedOut) throw new Error(`${subject} timed out`);
+  const output = Buffer.concat([stdout, stderr]).toString('utf8');
+  if (exitCode !== 0) throw new Error(`${subject} exited with ${exitCode}: ${output}`);
 }
 
 /** Resolves a port number or the name of a container port. Throws if it is neither. */

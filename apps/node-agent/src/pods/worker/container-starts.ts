@@ -1,7 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type EventRecorder } from '#controller';
 import { type Clock, formatDuration, getOrCreate } from '#machinery';
-import { isBeingCreated, restartAnnotation } from '#pods';
+import { isBeingCreated, restartAnnotation, survivesPostStartAnnotation } from '#pods';
 import { type ContainerRuntime } from '#runtime';
 import { type NodeConfig } from '../../config';
 import { runtimeHandlerOf, sandboxConfigOf } from '../../containers/container-config';
@@ -28,12 +28,16 @@ import { ImageInspector } from './image-inspector';
 import { type PodWorker } from './pod-worker';
 import { StatusWriter } from './status-writer';
 
+const MAX_HOOK_MESSAGE = 2048;
+
 /** The failed starts of one pod's containers, by name. */
 class StartFailures {
   readonly errors = new Map<string, Waiting>();
   /** How many starts have failed in a row, and when to retry, in wall-clock milliseconds. */
   readonly retries = new Map<string, { readonly failures: number; readonly at: number }>();
   readonly reportedBackOffs = new Map<string, number>();
+  /** The containers that were left running after their postStart hook had failed. */
+  readonly survivors = new Map<string, { readonly id: string; readonly message: string }>();
 }
 
 /** Starts the containers of pods, and delays the next attempt after a crash or a failed start. */
@@ -88,6 +92,13 @@ export class ContainerStarts {
     return this.hooksPending.has(id);
   }
 
+  /** Why the postStart hook of a container has failed, if the container was left running. */
+  survivedHookFailure(worker: PodWorker, id: string): string | undefined {
+    return this.failuresOf(worker)
+      .survivors.values()
+      .find((survivor) => survivor.id === id)?.message;
+  }
+
   async start(
     worker: PodWorker,
     { name, attempt }: Extract<PodAction, { type: 'start-container' }>,
@@ -95,7 +106,7 @@ export class ContainerStarts {
     volumes: ReadonlyMap<string, MountedVolume>,
   ): Promise<void> {
     const { clock } = this;
-    const { errors, retries } = this.failuresOf(worker);
+    const { errors, retries, survivors } = this.failuresOf(worker);
     const sandbox = activeSandbox(view);
     const pod = worker.allocated;
     const container = findContainer(pod, name)?.spec;
@@ -136,6 +147,13 @@ export class ContainerStarts {
       await this.removeOld(view, name);
     } catch (error) {
       if (!(error instanceof ContainerError)) throw error;
+      if (startedId !== undefined && pod.metadata?.annotations?.[survivesPostStartAnnotation] !== undefined) {
+        survivors.set(name, { id: startedId, message: error.message.trim().slice(0, MAX_HOOK_MESSAGE) });
+        errors.delete(name);
+        retries.delete(name);
+        await this.removeOld(view, name);
+        return;
+      }
       errors.set(name, { reason: error.reason, message: error.message });
       const failures = retries.get(name)?.failures ?? 0;
       const pullAt =

@@ -10,7 +10,7 @@ import { LocalNode } from '../../node/local-node';
 import { PodAddressPool } from '../../node/pod-addresses';
 import { hashOfContainer } from '../../pod-model/container-hash';
 import { fieldPathOf, findContainer, type PodObject, uidOf } from '../../pod-model/pod-containers';
-import { activeSandbox, type PodView } from '../../pod-model/pod-view';
+import { activeSandbox, type ContainerHealth, type PodView } from '../../pod-model/pod-view';
 import { currentRound } from '../../pod-model/restart-policy';
 import { ProbeManager } from '../../probes/probe-manager';
 import { CLOCK, RECORDER, RUNTIME } from '../../tokens';
@@ -82,12 +82,18 @@ export class PodObserver {
       hasLostAddress: this.hasLostAddress(worker, activeSandbox({ sandboxes })),
       termination,
       round: mayRestartAllContainers(pod) ? currentRound(pod, containers, termination !== undefined) : undefined,
-      health: (id) => (this.starts.hasPendingHook(id) ? { isStarted: false, isReady: false } : this.probes.health(id)),
+      health: (id) => this.healthOf(worker, id),
       stopping: this.stopper.stopping,
       blockedUntil: (name, finishedAt) => this.starts.blockedUntil(pod, name, finishedAt, now),
       startErrors: this.starts.errorsOf(worker),
       hashOf: (name) => hashOfContainer(pod, name),
     };
+  }
+
+  private healthOf(worker: PodWorker, id: string): ContainerHealth {
+    if (this.starts.hasPendingHook(id)) return { isStarted: false, isReady: false, postStart: { reason: 'Running' } };
+    const message = this.starts.survivedHookFailure(worker, id);
+    return { ...this.probes.health(id), ...(message !== undefined && { postStart: { reason: 'Failed', message } }) };
   }
 
   private hasLostAddress({ uid, current: { spec, status } }: PodWorker, sandbox: SandboxStatus | undefined): boolean {

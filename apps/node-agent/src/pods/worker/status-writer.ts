@@ -4,7 +4,7 @@ import { type ObjectClient } from '#client';
 import { deepEqualSemantic } from '#controller';
 import { inspectedCondition } from '#images/pins';
 import { backoffMs, type Clock, type DeepReadonly, findCondition, hasReason, type Timer } from '#machinery';
-import { suspendingCondition } from '#pods';
+import { postStartCondition, suspendingCondition } from '#pods';
 import { type Logger } from '#telemetry';
 import { type PodObject, podText, uidOf } from '../../pod-model/pod-containers';
 import { CLIENT, CLOCK, LOGGER, RANDOM } from '../../tokens';
@@ -194,7 +194,7 @@ function settle(entry: Entry, isWritten: boolean): void {
 }
 
 /** Conditions that are removed when they no longer hold. */
-const transientConditions = ['PodResizePending', 'PodResizeInProgress', suspendingCondition];
+const transientConditions = ['PodResizePending', 'PodResizeInProgress', postStartCondition, suspendingCondition];
 const owned = new Set([
   ...['PodReadyToStartContainers', 'Initialized', 'Ready', 'ContainersReady', 'PodScheduled'],
   'AllContainersRestarting',
