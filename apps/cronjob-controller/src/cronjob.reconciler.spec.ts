@@ -116,6 +116,25 @@ describe('a CronJob', () => {
     expect(jobs()).toEqual([minute(1), minute(2)]);
   });
 
+  it.each([
+    ['skip', undefined, [1, 3]],
+    ['queue', 5, [1, 2]],
+  ])('treats a run that was held up as the annotation %s says', async (overlap, startingDeadlineSeconds, expected) => {
+    const { cluster, settled, advance, minute, finish, jobs } = setUp(
+      cronJob({ concurrencyPolicy: 'Forbid', startingDeadlineSeconds }),
+    );
+    cluster.edit(resources.cronJobs, 'default/tick', ({ metadata }) => {
+      metadata!.annotations = { 'nestor.dev/overlap': overlap };
+    });
+    await settled();
+    await advance(61);
+    await advance(70);
+    finish(minute(1));
+    await settled();
+    await advance(50);
+    expect(jobs()).toEqual(expected.map(minute));
+  });
+
   it('keeps as many finished jobs as its limits say', async () => {
     const { settled, advance, minute, finish, jobs } = setUp(cronJob({ successfulJobsHistoryLimit: 1 }));
     await settled();

@@ -35,7 +35,7 @@ import {
   timeZone,
 } from '#machinery';
 import { type Registry, Histogram } from '#telemetry';
-import { type DueRun, dueRun } from './missed-runs';
+import { type DueRun, dueRun, withOverlapPolicy } from './missed-runs';
 import { jobName, newJob } from './new-job';
 import { type ActiveJob, type JobView, expiredJobs, observeJobs } from './owned-jobs';
 
@@ -101,8 +101,9 @@ export class CronJobReconciler implements Reconciler<CronJob> {
     // Runs start even if an old job cannot be deleted.
     const deletionError = await this.deleteJobs(key, cronJob, expired);
 
-    const due = this.due({ ...cronJob, status: observed });
-    const run = due?.time === undefined ? undefined : await this.start(key, cronJob, observed, due.time);
+    const effective = withOverlapPolicy(cronJob, jobs, this.clock.now());
+    const due = this.due({ ...effective, status: observed });
+    const run = due?.time === undefined ? undefined : await this.start(key, effective, observed, due.time);
     const status = run?.status ?? observed;
     if (!deepEqualSemantic(cronJob.status, status)) {
       const changed = { ...cronJob, status };

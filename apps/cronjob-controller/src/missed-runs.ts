@@ -1,5 +1,7 @@
 import { type CronJob } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, findCondition } from '#machinery';
+import { overlapAnnotation } from '#pods';
+import { type JobView, resultOf } from './owned-jobs';
 
 /** More missed runs than that are probably due to a wrong clock, and reported as an event. */
 const manyRuns = 100;
@@ -23,6 +25,26 @@ export function dueRun({ metadata, spec, status }: DeepReadonly<CronJob>, next: 
   const recent = latestRun(next, last, now);
   const base = recent.time ?? (recent.missed === 0 ? last : now);
   return { time, hasMissedMany: time !== undefined && missed > manyRuns, nextAt: next(base) ?? Infinity };
+}
+
+/** The CronJob as `overlapAnnotation` changes it, once the last of these jobs has ended. */
+export function withOverlapPolicy<T extends DeepReadonly<CronJob>>(
+  cronJob: T,
+  jobs: readonly JobView[],
+  now: number,
+): T {
+  const policy = cronJob.metadata?.annotations?.[overlapAnnotation];
+  const ends = jobs.flatMap((job) => findCondition(job.status, resultOf(job) ?? '')?.lastTransitionTime ?? []);
+  if (ends.length === 0) return cronJob;
+  const secondsSinceEnd = (now - Math.max(...ends.map(Date.parse))) / 1000;
+  const deadline = cronJob.spec.startingDeadlineSeconds ?? Infinity;
+  const withDeadline = (seconds?: number): T => ({
+    ...cronJob,
+    spec: { ...cronJob.spec, startingDeadlineSeconds: seconds },
+  });
+  // The end has whole seconds, so a run that was due in that second still starts.
+  if (policy === 'skip') return withDeadline(Math.min(deadline, secondsSinceEnd + 0.5));
+  return policy === 'queue' && secondsSinceEnd <= deadline ? withDeadline() : cronJob;
 }
 
 /**
