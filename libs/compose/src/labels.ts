@@ -3,9 +3,9 @@ import { isValidLabelValue } from '#machinery';
 
 export const projectLabel = 'compose.nestor.dev/project';
 export const serviceLabel = 'compose.nestor.dev/service';
-/** On pods that are no replicas of their service. The value names their task, such as `port-forwarder`, `volume-copy` or `one-off`. */
+/** On pods that are no replicas of their service. The value names their task, such as `port-forwarder`, `volume-copy`, `pre-start` or `one-off`. */
 export const roleLabel = 'compose.nestor.dev/role';
-/** On a pod of `run`: its service, as in `serviceLabel`. */
+/** On a pod of `run` or `pre_start`: its service, as in `serviceLabel`. */
 export const oneOffLabel = 'compose.nestor.dev/one-off-of';
 /** On a pod: the milliseconds after its start by which Docker would call it unhealthy. */
 export const unhealthyAfterAnnotation = 'compose.nestor.dev/unhealthy-after';

@@ -1,5 +1,12 @@
 import { type EmptyVariable, type Lookup } from './load/interpolate';
-import { type Dependency, type FileSource, type Network, type Service, type Volume } from './load/keys';
+import {
+  type Dependency,
+  type FileSource,
+  type Network,
+  type PreStartHook,
+  type Service,
+  type Volume,
+} from './load/keys';
 import { type Dictionary } from './load/shapes';
 
 /** A network, volume, config or secret, with the name that Docker gives it: `<project>_<key>` by default. */
@@ -11,9 +18,9 @@ export interface Project {
   readonly directory: string;
   /** Absolute paths, or `-` for standard input. Included and extended files are not listed. */
   readonly files: readonly string[];
-  /** All services, also those of inactive profiles. */
+  /** All services and jobs, also those of inactive profiles. A job has `triggers`. */
   readonly services: Dictionary<Service>;
-  /** The services to run. Each comes after those that it depends on. */
+  /** The services and jobs that the command is about. Each comes after those that it depends on. */
   readonly selected: readonly string[];
   readonly networks: Dictionary<Named<Network>>;
   readonly volumes: Dictionary<Named<Volume>>;
@@ -64,4 +71,32 @@ export function replicasOf({ scale, deploy }: Service): number {
 
 export function isReplicated(service: Service): boolean {
   return replicasOf(service) > 1 || service.deploy?.mode === 'global';
+}
+
+/** A job without a schedule, which only `run` starts. */
+export function isManualJob({ triggers }: Service = {}): boolean {
+  return triggers !== undefined && !triggers.schedule?.length;
+}
+
+/** The top-level keys `services` and `jobs`. */
+export function splitJobs(all: Dictionary<Service>): { services: Dictionary<Service>; jobs: Dictionary<Service> } {
+  const { services = [], jobs = [] } = Object.groupBy(Object.entries(all), ([, one]) =>
+    one.triggers ? 'jobs' : 'services',
+  );
+  return { services: Object.fromEntries(services), jobs: Object.fromEntries(jobs) };
+}
+
+/** `services.web` or `jobs.backup`, for messages. */
+export function pathOf({ services }: Pick<Project, 'services'>, name: string): string {
+  return `${services[name]?.triggers === undefined ? 'services' : 'jobs'}.${name}`;
+}
+
+/** The service, and its `pre_start` hooks with only the keys that they give. */
+export function containersOf(service: Service): (Service | PreStartHook)[] {
+  return [service, ...(service.pre_start ?? [])];
+}
+
+/** The keys of the volumes, configs or secrets that a service and its hooks mount. */
+export function sourcesOf(service: Service, kind: 'volumes' | 'configs' | 'secrets'): string[] {
+  return containersOf(service).flatMap((container) => (container[kind] ?? []).flatMap(({ source }) => source ?? []));
 }

@@ -4,7 +4,7 @@ import { appendTo, terminalText, UserError } from '#machinery';
 import { ComposeError, type Position, type Note } from './problems';
 
 /** The name that a note is about. It affects only the layout. */
-const subjectPattern = /(?<=^(?:services|networks|volumes|configs|secrets)\.|^the variable )[\w-]+/;
+const subjectPattern = /(?<=^(?:services|jobs|networks|volumes|configs|secrets)\.|^the variable )[\w-]+/;
 
 /** Prints each note once. Notes of one synchronous step that differ only in their service or variable share a line. */
 export function groupNotes(print: (line: string) => void): Note {

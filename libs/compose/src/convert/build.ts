@@ -28,20 +28,28 @@ export function buildOf(context: ServiceContext): Build | undefined {
   const file = build.dockerfile && (isRemote(directory) ? build.dockerfile : resolve(directory, build.dockerfile));
   const assignments = (values: Dictionary<string | null> = {}): string[] =>
     Object.entries(values).flatMap(([name, value]) => (value === null ? [] : [`${name}=${value}`]));
+  const ofService = Object.values(build.additional_contexts ?? {}).find((one) => one?.startsWith('service:'));
+  if (ofService)
+    throw context.error(
+      'build.additional_contexts',
+      `${ofService} is not supported; make it a stage of this Dockerfile`,
+    );
   const values = {
     file: [file],
     target: [build.target],
     network: [build.network],
-    platform: [typeof platform === 'string' ? platform : undefined],
+    platform: [platform],
     'shm-size': [build.shm_size],
     'build-arg': assignments(build.args),
     label: assignments(build.labels),
+    'build-context': assignments(build.additional_contexts),
     'cache-from': build.cache_from ?? [],
     'add-host': (build.extra_hosts ?? []).map((entry) => entry.replace('=', ':')),
   };
   const flags = Object.entries(values).flatMap(([flag, list]) => list.filter(Boolean).map((one) => `--${flag}=${one}`));
   const secrets = (build.secrets ?? []).map((secret) => {
-    if (secret.mode !== undefined) context.note('build.secrets', 'mode has no effect; set it in RUN --mount', secret);
+    if ([secret.mode, secret.uid, secret.gid].some((one) => one !== undefined))
+      context.note('build.secrets', 'mode, uid and gid have no effect; set them in RUN --mount', secret);
     return [secret.target ?? secret.source, contentOf(context.project, 'secrets', secret.source)] as const;
   });
   return {

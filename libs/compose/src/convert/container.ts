@@ -1,8 +1,9 @@
-import { type Container, type EnvVar, type LifecycleHandler, type ResourceRequirements, type VolumeMount } from '#api';
+import { type Container, type EnvVar, type ResourceRequirements } from '#api';
 import { type Dictionary } from '../load/shapes';
-import { byteQuantity, literal, type ServiceContext } from './context';
+import { byteQuantity, isProduction, literal, type ServiceContext } from './context';
 import { probesOf } from './health';
-import { containerSecurityOf, userIdsOf } from './security';
+import { lifecycleOf } from './lifecycle';
+import { containerSecurityOf } from './security';
 
 /** The image of a service. Without `image`, it has the name that Docker gives the build. */
 export function imageOf({ project, name, service }: Pick<ServiceContext, 'project' | 'name' | 'service'>): string {
@@ -12,6 +13,9 @@ export function imageOf({ project, name, service }: Pick<ServiceContext, 'projec
 /** The container of a service, without ports and mounts. */
 export function containerOf(context: ServiceContext): Container {
   const { service } = context;
+  checkLogging(context);
+  if (service.platform && service.build === undefined)
+    context.note('platform', 'nodes run the image of their own platform; only a build uses the key');
   return {
     name: context.objectName,
     image: imageOf(context),
@@ -21,30 +25,11 @@ export function containerOf(context: ServiceContext): Container {
     env: variablesOf(service.environment),
     resources: resourcesOf(context),
     ...probesOf(context),
-    lifecycle: { postStart: hookOf(context, 'post_start'), preStop: hookOf(context, 'pre_stop') },
+    lifecycle: lifecycleOf(context),
     securityContext: containerSecurityOf(context),
     stdin: service.stdin_open || undefined,
     tty: service.tty || undefined,
   };
-}
-
-/** The hooks of `pre_start`, which have the service's variables and mounts. */
-export function initContainersOf(context: ServiceContext, main: Container, volumeMounts: VolumeMount[]): Container[] {
-  return (context.service.pre_start ?? []).map((hook, index) => {
-    if (hook.per_replica === false) context.note('pre_start', 'the hook runs for each replica', hook);
-    const ids = userIdsOf(hook.user ?? '');
-    if (ids === undefined) context.note('pre_start', 'the user of a hook must be a number, so it has no effect', hook);
-    return {
-      name: `pre-start-${index + 1}`,
-      image: hook.image ?? main.image,
-      imagePullPolicy: main.imagePullPolicy,
-      args: hook.command?.map(literal),
-      workingDir: hook.working_dir ?? main.workingDir,
-      env: variablesOf({ ...context.service.environment, ...hook.environment }),
-      securityContext: { ...ids, privileged: hook.privileged },
-      volumeMounts,
-    };
-  });
 }
 
 function variablesOf(environment: Dictionary<string | null> = {}): EnvVar[] {
@@ -93,8 +78,16 @@ function quantities(cpus?: number, memory?: number): Record<string, string> {
   };
 }
 
-function hookOf(context: ServiceContext, key: 'post_start' | 'pre_stop'): LifecycleHandler | undefined {
-  const [first, second] = context.service[key] ?? [];
-  if (second !== undefined) context.note(key, 'only the first hook runs; join the commands with sh -c', second);
-  return first && { exec: { command: first.command } };
+/** Docker's drivers that keep the log on the machine, as a node does. */
+const localLogDrivers = ['', 'json-file', 'local', 'journald'];
+
+function checkLogging(context: ServiceContext): void {
+  const { driver = '' } = context.service.logging ?? {};
+  if (localLogDrivers.includes(driver)) return;
+  if (driver === 'none' || !isProduction(context.target))
+    return context.note('logging.driver', `${driver} has no effect: the node keeps the container's log`);
+  throw context.error(
+    'logging.driver',
+    `no log would reach ${driver}; remove the key, and collect the logs from the nodes`,
+  );
 }

@@ -1,10 +1,10 @@
 import { type ObjectMeta } from '#api';
 import { isQualifiedName, isValidLabelValue, type KubernetesObject } from '#machinery';
 import { labelValue, objectName, projectLabel, serviceLabel } from '../labels';
-import { type Service } from '../load/keys';
+import { type PreStartHook, type Service } from '../load/keys';
 import { type Dictionary } from '../load/shapes';
 import { ComposeError, type Position, positionOf, type Note } from '../problems';
-import { type Project } from '../project';
+import { pathOf, type Project } from '../project';
 import { type OpenPort } from './port-openings';
 
 /** What the objects are for. */
@@ -69,6 +69,11 @@ export interface ProjectContext {
 /** An object of any kind. */
 export type Manifest = KubernetesObject & { readonly kind: string; readonly metadata: ObjectMeta & { name: string } };
 
+/** Whether the pods may run on kubelets, in which case notes about Nestor's extensions matter. */
+export function mayLackNestor({ local, isManaged, hasKubelets }: Target): boolean {
+  return hasKubelets === true || (local === undefined && !isManaged);
+}
+
 /** The service that is being converted. */
 export class ServiceContext {
   readonly project: Project;
@@ -80,11 +85,18 @@ export class ServiceContext {
   constructor(
     readonly parent: ProjectContext,
     readonly name: string,
+    /** For the container of a `pre_start` hook: the keys that the hook gives. */
+    private readonly hook?: PreStartHook,
   ) {
     this.project = parent.project;
     this.target = parent.target;
     this.service = parent.project.services[name] ?? {};
     this.objectName = objectName(name, Object.keys(parent.project.services));
+  }
+
+  /** `services.web`, for messages. */
+  private get path(): string {
+    return `${pathOf(this.project, this.name)}${this.hook === undefined ? '' : '.pre_start'}`;
   }
 
   get selector(): Record<string, string> {
@@ -95,13 +107,22 @@ export class ServiceContext {
     return { name, namespace: this.target.namespace, labels: this.selector };
   }
 
-  /** Warns about a key of the service, such as `deploy.mode`, or about one `item` of the list at that key. */
+  /** A note about a key of the service, such as `deploy.mode`, or about one `item` of the list at that key. */
   note(path: string, message: string, item?: object): void {
-    this.parent.note(positionOf(item) ?? this.positionOf(path), `services.${this.name}.${path}: ${message}`);
+    const isInherited = this.hook !== undefined && !Object.hasOwn(this.hook, path.split('.')[0] ?? '');
+    if (isInherited) return;
+    this.parent.note(positionOf(item) ?? this.positionOf(path), `${this.path}.${path}: ${message}`);
   }
 
   error(path: string, message: string, item?: object): ComposeError {
-    return new ComposeError(positionOf(item) ?? this.positionOf(path), `services.${this.name}.${path}: ${message}`);
+    return new ComposeError(positionOf(item) ?? this.positionOf(path), `${this.path}.${path}: ${message}`);
+  }
+
+  /** For what only Nestor's nodes do. Printed manifests may be meant for them, so those get a note. @throws ComposeError */
+  requireNestor(path: string, what: string, wayOut: string): void {
+    const message = `only Nestor ${what}; on other clusters, ${wayOut}`;
+    if (this.target.hasKubelets === true) throw this.error(path, message);
+    if (mayLackNestor(this.target)) this.note(path, message);
   }
 
   private positionOf(path: string): Position | undefined {

@@ -69,7 +69,7 @@ it('gives different services different names that every object can have', async 
   );
 });
 
-it('makes Services for aliases, and warns about those that only Nestor resolves', () => {
+it('makes Services for aliases, and has a note for those that only Nestor resolves', () => {
   const plan = convert(web('restart: always', 'hostname: Front', 'container_name: my_web'), anyCluster);
   expect(find(plan, 'Service/front')).toMatchObject({ spec: { clusterIP: 'None', publishNotReadyAddresses: true } });
   expect(find(plan, 'Service/web')?.metadata.annotations).toEqual({ 'nestor.dev/dns-aliases': 'my_web' });
@@ -95,7 +95,7 @@ it('lets a service without a network connect to nothing', () => {
   expect(spec).toEqual({ podSelector: expect.anything() as unknown, policyTypes: ['Ingress', 'Egress'] });
 });
 
-it('copies bound files for other clusters, and warns about directories that stay paths', () => {
+it('copies bound files for other clusters, and has a note for directories that stay paths', () => {
   const file = web('restart: always', 'volumes: [./a.conf:/a.conf, ./site:/site:ro, ./data:/data]');
   const plan = convert({ 'compose.yaml': file, 'a.conf': 'a', 'site/css/b.css': 'b', 'data/c': 'c' }, anyCluster);
   expect(podOf(plan)?.volumes).toMatchObject([
@@ -104,7 +104,10 @@ it('copies bound files for other clusters, and warns about directories that stay
     { hostPath: {} },
   ]);
   expect(find(plan, 'ConfigMap/web-a-conf')).toMatchObject({ data: { content: 'a' } });
-  expect(plan.warnings).toHaveLength(3);
+  expect(plan.warnings).toEqual([
+    expect.stringContaining('add :ro'),
+    expect.stringContaining("a path on the pod's node"),
+  ]);
 });
 
 it.each([
@@ -128,7 +131,7 @@ it('prints YAML that kubectl reads as the same objects', () => {
   expect(parseYamlDocuments(formatManifests(manifests))).toEqual(manifests);
 });
 
-it('gives overlapping versions one address with endpoint_mode: vip, and warns without it', () => {
+it('gives overlapping versions one address with endpoint_mode: vip, and has a note without it', () => {
   const planWith = (mode: string) =>
     convert(
       `${web('expose: [80, 80]', `deploy: { ${mode} update_config: { order: start-first } }`)}  proxy: { image: a, depends_on: [web] }`,

@@ -4,6 +4,7 @@ import { isObject, jsonEquals } from '#machinery';
 import { createYamlDocument, formatYamlDocument } from '#yaml-printer';
 import { labelValue, projectLabel } from '../labels';
 import { ComposeError, positionOf } from '../problems';
+import { sourcesOf } from '../project';
 import { claimNameOf } from './claims';
 import { type Manifest, type ProjectContext, ServiceContext } from './context';
 import { withDomainDefaults } from './domain';
@@ -11,7 +12,7 @@ import { fileObjectName } from './file-objects';
 import { planServices } from './group-services';
 import { attachedNetworksOf, networkPolicyNames, networkPolicyOf } from './networks';
 import { withDirectoryVolumes } from './project-directories';
-import { toCronJob } from './schedule';
+import { toCronJob, withJobTriggers } from './schedule';
 import { type ServicePlan } from './service-plan';
 
 /** What a project is in Kubernetes. */
@@ -41,7 +42,7 @@ export function objectId({ kind, metadata }: { kind?: string; metadata?: { name?
 
 /** Converts the selected services. Reads the files of configs, secrets and copied bind mounts. @throws ComposeError */
 export function convertProject(given: ProjectContext): Plan {
-  const context = withDirectoryVolumes(withDomainDefaults(given));
+  const context = withDirectoryVolumes(withDomainDefaults(withJobTriggers(given)));
   const { project, target } = context;
   const contexts = project.selected.map((name) => new ServiceContext(context, name));
   const services = planServices(contexts).map((plan) => ({ ...plan, workload: withoutEmpty(plan.workload) }));
@@ -96,7 +97,7 @@ function externalsOf({ project, target: { namespace, claims } }: ProjectContext)
   const selected = project.selected.map((name) => project.services[name] ?? {});
   const kinds = { volumes: 'PersistentVolumeClaim', configs: 'ConfigMap', secrets: 'Secret' };
   return (['volumes', 'configs', 'secrets'] as const).flatMap((group) => {
-    const used = selected.flatMap((service) => (service[group] ?? []).map(({ source }) => source));
+    const used = selected.flatMap((service) => sourcesOf(service, group));
     return Object.entries<{ readonly external: boolean }>(project[group])
       .filter(([key, { external }]) => external && used.includes(key))
       .map(([key, resource]) => {

@@ -4,7 +4,7 @@ import { dnsAliasesAnnotation, localhostPortAnnotation } from '#network';
 import { objectName } from '../labels';
 import { parseAssignment, parsePortRange } from '../load/short-syntax';
 import { dependenciesOf, networksOf, type Project } from '../project';
-import { type Manifest, type ServiceContext } from './context';
+import { type Manifest, mayLackNestor, type ServiceContext } from './context';
 import { localhostPortOf } from './http-port';
 
 /** A name by which others find a service, and the key that gives it. */
@@ -56,7 +56,7 @@ export function nameServicesOf(context: ServiceContext): Manifest[] {
       (other) => networksOf(project.services[other] ?? {}).join() !== networksOf(service).join(),
     );
     if (stranger !== undefined) context.note(key, `${name} also resolves to ${stranger}, on all networks`);
-    if (target.local === undefined)
+    if (mayLackNestor(target))
       context.note(key, `only Nestor resolves ${name}; on other clusters, use ${context.objectName}`);
   }
   if (target.local !== undefined && !service.container_name)
@@ -152,7 +152,7 @@ function hostnameOf(context: ServiceContext): Partial<PodSpec> {
   }
   if (isDns1123Label(hostname).length === 0) return { hostname };
   if (hostname.length <= 64 && isDns1123Subdomain(hostname).length === 0) {
-    if (context.target.local === undefined) context.note('hostname', 'a host name with dots needs Kubernetes 1.35');
+    if (mayLackNestor(context.target)) context.note('hostname', 'a host name with dots needs Kubernetes 1.35');
     return { hostnameOverride: hostname };
   }
   context.note('hostname', `Kubernetes refuses this name, so the container calls itself ${objectName(hostname)}`);

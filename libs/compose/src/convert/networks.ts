@@ -1,6 +1,6 @@
 import { type NetworkPolicy, type NetworkPolicyPeer, type NetworkPolicySpec } from '#api';
 import { labelValue, objectName, projectLabel } from '../labels';
-import { positionOf } from '../problems';
+import { ComposeError, positionOf } from '../problems';
 import { networksOf, type Project } from '../project';
 import { type Manifest, type ProjectContext, resourceMetadata, type ServiceContext } from './context';
 
@@ -70,8 +70,7 @@ export function networkPolicyNames(project: Project): string[] {
 export function networkPolicyOf(context: ProjectContext, key: string): Manifest {
   const { project, note } = context;
   const network = project.networks[key];
-  if (!['bridge', 'overlay', undefined].includes(network?.driver))
-    note(positionOf(network, 'driver'), `networks.${key}.driver has no effect: pods are on the cluster's network`);
+  checkDriver(context, key);
   if (network?.external) {
     const meaning = `it connects to Nestor's projects with a network named ${network.name}, as SERVICE.PROJECT`;
     note(positionOf(network, 'external'), `networks.${key} is no network of Docker: ${meaning}`);
@@ -81,6 +80,31 @@ export function networkPolicyOf(context: ProjectContext, key: string): Manifest 
     policyTypes: ['Ingress'],
     ingress: [{ from: [peerOf(project, key)] }],
   });
+}
+
+/** The options of Docker's drivers that isolate, each with the value that does not, and what isolates here. */
+const isolatingOptions = new Map([
+  ['com.docker.network.bridge.enable_icc', { open: 'true', instead: 'give each service a network of its own' }],
+  ['com.docker.network.bridge.enable_ip_masquerade', { open: 'true', instead: 'set internal: true' }],
+  ['com.docker.network.bridge.host_binding_ipv4', { open: '0.0.0.0', instead: 'put the address into each port' }],
+  ['encrypted', { open: 'false', instead: 'remove it' }],
+]);
+
+function checkDriver({ project, note }: ProjectContext, key: string): void {
+  const network = project.networks[key];
+  const { driver = 'bridge', driver_opts: options = {} } = network ?? {};
+  const reason = "pods are on the cluster's network";
+  if (!['bridge', 'overlay', 'default', ''].includes(driver)) {
+    const problem = `networks.${key}.driver: ${driver} is not supported, because ${reason}`;
+    throw new ComposeError(positionOf(network, 'driver'), `${problem}; remove the key, and publish ports`);
+  }
+  for (const [option, value] of Object.entries(options)) {
+    const position = positionOf(options, option);
+    const { open = value, instead } = isolatingOptions.get(option) ?? {};
+    const subject = `networks.${key}.driver_opts: ${option}`;
+    if (value !== open) throw new ComposeError(position, `${subject} is not supported, because ${reason}; ${instead}`);
+    note(position, `${subject} has no effect, because ${reason}`);
+  }
 }
 
 /** Whether a service has no way out: it has no network, or only internal ones. */

@@ -8,6 +8,7 @@ import { resolvePath } from '../load/shapes';
 import { relativeSource } from '../load/values';
 import { anonymousClaimName, claimNameOf } from './claims';
 import { isDeployed, type ProjectContext, ServiceContext } from './context';
+import { checkMountOptions } from './volume-drivers';
 
 /** Whether a mount means files of the user's machine, unlike `/etc/localtime`. */
 export function isProjectPath({ project, target }: Omit<ProjectContext, 'note'>, mount: Mount): boolean {
@@ -49,7 +50,8 @@ export function withDirectoryVolumes(parent: ProjectContext): ProjectContext {
     const key = keyOf(root);
     const labels = { ...volumes[key]?.labels, [directoryLabel]: 'true' };
     volumes[key] = { name: `${project.name}_${key}`, external: false, ...volumes[key], labels };
-    context.note('volumes', `the cluster keeps the data of ${root} in the volume ${key}, which starts empty`, mount);
+    if (!target.claims?.has(claimNameOf(project, key)))
+      context.note('volumes', `the cluster keeps the data of ${root} in the volume ${key}, which starts empty`, mount);
     const subpath = posixRelative(root, resolvePath(mount.volume?.subpath ?? '.', source)) || undefined;
     return { ...mount, type: 'volume', source: key, volume: { nocopy: true, subpath } };
   };
@@ -61,11 +63,22 @@ export function withDirectoryVolumes(parent: ProjectContext): ProjectContext {
 }
 
 /** A volume with `o: bind` in its `driver_opts` is a bind mount. */
-function asBindMount({ project }: ProjectContext, mount: Mount): Mount {
-  const { driver = 'local', driver_opts: { device, o = '' } = {} } = project.volumes[mount.source ?? ''] ?? {};
+function asBindMount(parent: ProjectContext, mount: Mount): Mount {
+  const { project } = parent;
+  const volume = project.volumes[mount.source ?? ''];
+  const { driver = 'local', driver_opts: { device, o = '' } = {} } = volume ?? {};
   if (mount.type !== 'volume' || driver !== 'local' || !device || !/\br?bind\b/.test(o)) return mount;
+  if (volume !== undefined) checkMountOptions(parent, mount.source ?? '', volume);
   const source = resolvePath(device, project.directory);
-  return { ...mount, type: 'bind', bind: {}, source, ...(!isAbsolute(device) && { [relativeSource]: true }) };
+  const readOnly = o.split(',').includes('ro') && { read_only: true };
+  return {
+    ...mount,
+    ...readOnly,
+    type: 'bind',
+    bind: {},
+    source,
+    ...(!isAbsolute(device) && { [relativeSource]: true }),
+  };
 }
 
 function earlierPathOf({ project, target, objectName }: ServiceContext, mount: Mount): string | undefined {

@@ -1,6 +1,8 @@
 import { type PodSpec, type SecurityContext, type Sysctl } from '#api';
-import { safeSysctls, userAnnotation } from '#pods';
+import { containerUserPrefix, safeSysctls, userAnnotation } from '#pods';
+import { networkOwnerOf } from '../project';
 import { type ServiceContext } from './context';
+import { hasHookOfOtherUser } from './lifecycle';
 
 /** By `security_opt`, written with `=`. */
 const securityOptions = new Map<string, SecurityContext>([
@@ -9,7 +11,14 @@ const securityOptions = new Map<string, SecurityContext>([
   ['no-new-privileges=false', {}],
   ['seccomp=unconfined', { seccompProfile: { type: 'Unconfined' } }],
   ['apparmor=unconfined', { appArmorProfile: { type: 'Unconfined' } }],
+  ['seccomp=builtin', {}],
+  ['apparmor=docker-default', {}],
+  ['label=disable', {}],
 ]);
+/** These options give a container more rights. Without them it fails, or is safer than it asks for. */
+const relaxingOption = /^(systempaths=unconfined|writable-cgroups)/;
+/** These sysctls only tune queues and buffers. */
+const tuningSysctl = /^net\.(core\.(somaxconn|netdev_|[rw]mem_)|ipv4\.tcp_(max_syn_backlog|tw_reuse|max_tw_buckets))/;
 
 /** The IDs in `user[:group]`. Undefined if it has a name, which only the image can resolve. */
 export function userIdsOf(user: string): Pick<SecurityContext, 'runAsUser' | 'runAsGroup'> | undefined {
@@ -19,20 +28,21 @@ export function userIdsOf(user: string): Pick<SecurityContext, 'runAsUser' | 'ru
   return { runAsUser, runAsGroup };
 }
 
-/** The pod's annotation for a user that is given by name. */
+/** The pod's annotation for a user that is not in the container's security context. */
 export function userAnnotationOf(context: ServiceContext): Record<string, string> {
   const { user = '' } = context.service;
-  if (userIdsOf(user) !== undefined) return {};
-  if (context.target.local === undefined)
-    context.note('user', "only Nestor resolves names; other clusters use the image's user, so give numbers");
-  return { [userAnnotation]: user };
+  const isName = userIdsOf(user) === undefined;
+  if (isName) context.requireNestor('user', 'resolves the names of users', 'give numbers');
+  if (isName) return { [userAnnotation]: user };
+  return user && hasHookOfOtherUser(context.service) ? { [`${containerUserPrefix}${context.objectName}`]: user } : {};
 }
 
 export function containerSecurityOf(context: ServiceContext): SecurityContext {
   const { service } = context;
   const capabilities = { add: service.cap_add?.map(capabilityName), drop: service.cap_drop?.map(capabilityName) };
   const security: SecurityContext = {
-    ...userIdsOf(service.user ?? ''),
+    // A node lets no hook override `runAsUser`.
+    ...(!hasHookOfOtherUser(service) && userIdsOf(service.user ?? '')),
     privileged: service.privileged || undefined,
     readOnlyRootFilesystem: service.read_only || undefined,
     capabilities,
@@ -40,8 +50,14 @@ export function containerSecurityOf(context: ServiceContext): SecurityContext {
     seccompProfile: service.privileged ? undefined : { type: 'RuntimeDefault' },
   };
   for (const option of service.security_opt ?? []) {
-    const setting = securityOptions.get(option.replace(':', '='));
-    if (setting === undefined) context.note('security_opt', `${option} has no effect`);
+    const written = option.replace(/^([\w-]+):/, '$1=');
+    const setting = securityOptions.get(written);
+    if (relaxingOption.test(written)) context.note('security_opt', `${option} has no effect`);
+    else if (setting === undefined)
+      throw context.error(
+        'security_opt',
+        `${option} is not supported; remove it to run with the node's default profile`,
+      );
     Object.assign(security, setting);
   }
   if (security.allowPrivilegeEscalation === false && service.privileged)
@@ -68,8 +84,15 @@ function sharesWithHost(context: ServiceContext, key: 'pid' | 'ipc'): true | und
   const mode = context.service[key] ?? '';
   if (mode === 'host') return true;
   if (['', 'private', 'shareable'].includes(mode)) return undefined;
-  context.note(key, `${mode} has no effect, because each service is a pod with its own namespaces`);
-  return undefined;
+  if (mode === 'none') return void context.note(key, 'the container has a /dev/shm of its own');
+  // The containers of a pod share their IPC namespace.
+  const { services } = context.project;
+  const other = /^service:(.*)/.exec(mode)?.[1] ?? '';
+  if (key === 'ipc' && networkOwnerOf(services, other) === networkOwnerOf(services, context.name)) return undefined;
+  throw context.error(
+    key,
+    `${mode} is not supported, because each service has its own namespaces; remove the key, or use host`,
+  );
 }
 
 function groupsOf(context: ServiceContext): number[] {
@@ -87,7 +110,13 @@ function sysctlsOf(context: ServiceContext): Sysctl[] {
   const sysctls = { ...(isDefaultNeeded && { 'net.ipv4.ip_unprivileged_port_start': '0' }), ...service.sysctls };
   return Object.entries(sysctls).flatMap(([name, value]) => {
     if (safeSysctls.includes(name)) return [{ name, value: value ?? '' }];
-    context.note('sysctls', `${name} has no effect, because nodes allow only safe sysctls`);
+    const reason = 'nodes allow only safe sysctls';
+    if (!tuningSysctl.test(name))
+      throw context.error(
+        'sysctls',
+        `${name} is not supported, because ${reason}; remove it, or set it in a privileged container`,
+      );
+    context.note('sysctls', `${name} has no effect, because ${reason}`);
     return [];
   });
 }

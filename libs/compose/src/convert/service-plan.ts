@@ -1,19 +1,21 @@
 import { type Container, type Pod, type PodSpec, type PodTemplateSpec } from '#api';
 import { digestOf, labelValue, unhealthyAfterAnnotation } from '../labels';
-import { type Dependency } from '../load/keys';
+import { type Dependency, type Schedule } from '../load/keys';
 import { dependenciesOf, replicasOf } from '../project';
 import { type Build, buildOf } from './build';
 import { volumeCopyPodOf, volumeGroupOf } from './claims';
-import { containerOf, initContainersOf } from './container';
+import { containerOf } from './container';
 import { type Manifest, ServiceContext, simulatedEndOf, splitLabels, wholeSeconds } from './context';
 import { domainObjectsOf, drainSecondsOf, withHandover } from './domain';
 import { lacksHealthCheck, unhealthyAfterMs, withImageHealthCheck } from './health';
+import { stopSignalAnnotationOf } from './lifecycle';
 import { nameServicesOf, podNamesOf } from './names';
 import { confinementOf, networkLabelsOf } from './networks';
 import { placementOf } from './placement';
 import { type PodMounts } from './pod-mounts';
 import { withPublicMarks } from './port-marks';
 import { publicationOf } from './ports';
+import { preStartOf } from './pre-start';
 import { scheduleOf } from './schedule';
 import { podSecurityOf, userAnnotationOf } from './security';
 import { storageOf } from './volumes';
@@ -33,7 +35,7 @@ export interface ServicePlan {
   /** The value for `nestor.dev/restart`, which `up` puts on the pods. */
   readonly restart?: string;
   /** If it is set, `workload` is the Job that a CronJob runs. */
-  readonly schedule?: string;
+  readonly schedule?: Schedule;
   /** Makes a node pull the service's image, and ends. */
   readonly pullPod: Manifest & Pod;
   readonly build?: Build;
@@ -47,6 +49,7 @@ export interface ServicePlan {
 export function planService(context: ServiceContext): ServicePlan {
   const schedule = scheduleOf(context);
   const { pod, imageContents } = storageOf(context);
+  const preStart = preStartOf(context, pod);
   const publication = publicationOf(context);
   const together = volumeGroupLabelOf(context, pod);
   const container = {
@@ -65,14 +68,15 @@ export function planService(context: ServiceContext): ServicePlan {
     ...podNamesOf(context),
     ...podSecurityOf(context),
     ...placementOf(context, together),
-    initContainers: initContainersOf(context, container, pod.mounts),
+    initContainers: preStart.containers,
     containers: [container],
     volumes: pod.volumes,
   };
+  const metadata = podMetadataOf(context, pod, preStart.annotations, together);
   const copyPod = () => volumeCopyPodOf(context, spec, imageContents, groupClaimsOf(context));
   return {
     name: context.name,
-    workload: withPublicMarks(context, workloadOf(context, { metadata: podMetadataOf(context, pod, together), spec })),
+    workload: withPublicMarks(context, workloadOf(context, { metadata, spec })),
     objects: [
       ...pod.objects,
       ...nameServicesOf(context),
@@ -95,6 +99,7 @@ export function planService(context: ServiceContext): ServicePlan {
 function podMetadataOf(
   context: ServiceContext,
   { objects }: PodMounts,
+  ofHooks: Record<string, string>,
   together?: Record<string, string>,
 ): NonNullable<PodTemplateSpec['metadata']> {
   const { service } = context;
@@ -112,6 +117,8 @@ function podMetadataOf(
       ...given.labels,
       ...given.annotations,
       ...userAnnotationOf(context),
+      ...stopSignalAnnotationOf(context),
+      ...ofHooks,
       ...(unhealthyAfter !== undefined && { [unhealthyAfterAnnotation]: String(unhealthyAfter) }),
       // A mounted file does not change in a running pod, so new content needs new pods.
       ...(files.length > 0 && { 'compose.nestor.dev/files': digestOf(files) }),

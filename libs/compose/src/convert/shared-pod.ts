@@ -1,8 +1,8 @@
 import { type Container, type PodSpec, type Volume } from '#api';
 import { jsonEquals } from '#machinery';
 import { digestOf, labelValue, membersAnnotation, type PodMember, unhealthyAfterAnnotation } from '../labels';
-import { dependenciesOf, replicasOf } from '../project';
-import { type ServiceContext } from './context';
+import { containersOf, dependenciesOf, replicasOf } from '../project';
+import { mayLackNestor, type ServiceContext } from './context';
 import { MAX_FAILURE_THRESHOLD } from './health';
 import { userIdsOf } from './security';
 import { type ServicePlan } from './service-plan';
@@ -16,7 +16,7 @@ export interface Member {
 
 /** Settings of a whole pod. Those of the network's owner apply to all its containers. */
 const podKeys = ['pid', 'ipc', 'group_add'] as const;
-const networkKeys = ['hostname', 'extra_hosts', 'dns_search', 'dns_opt', 'sysctls'] as const;
+const networkKeys = ['hostname', 'extra_hosts', 'dns_search', 'dns_opt'] as const;
 
 /**
  * Puts the services with `network_mode: service:…` into the pod of the service that owns the network.
@@ -25,8 +25,8 @@ const networkKeys = ['hostname', 'extra_hosts', 'dns_search', 'dns_opt', 'sysctl
  */
 export function sharePod(owner: Member, guests: readonly Member[]): ServicePlan {
   const members = [owner, ...guests];
-  checkOwner(owner);
-  for (const guest of guests) checkGuest(guest.context, owner.context.name);
+  checkOwner(owner, guests);
+  for (const guest of guests) checkGuest(guest.context, owner.context);
   for (const member of members) checkMember(member.context);
   const names = members.map(({ plan }) => plan.name);
   const guestObjects = guests.flatMap(({ plan }) => plan.objects);
@@ -43,20 +43,30 @@ export function sharePod(owner: Member, guests: readonly Member[]): ServicePlan 
   };
 }
 
-function checkOwner({ context, plan }: Member): void {
+function checkOwner({ context, plan }: Member, guests: readonly Member[]): void {
   if (plan.workload.kind === 'Job')
     throw context.error('restart', 'other services use its network, so it must keep running; set restart: always');
-  for (const key of podKeys)
-    if (context.service[key] !== undefined) context.note(key, 'it also applies to the services that use this network');
+  for (const key of podKeys) {
+    const other = guests.find((guest) => !jsonEquals(guest.context.service[key], context.service[key]));
+    const givesRights = key === 'group_add' ? context.service.group_add?.length : context.service[key] === 'host';
+    if (givesRights && other !== undefined)
+      throw context.error(
+        key,
+        `it would also apply to ${other.plan.name}, which uses this network; remove it, or set it there too`,
+      );
+  }
 }
 
-function checkGuest(context: ServiceContext, owner: string): void {
+function checkGuest(context: ServiceContext, { name: owner, service: ofOwner }: ServiceContext): void {
   const { service } = context;
   if (service.ports?.length) throw context.error('ports', `the network is that of ${owner}; publish the ports there`);
   if (isAwaitedToComplete(context))
     throw context.error('network_mode', `it shares the pod of ${owner}, so no service can wait for its completion`);
+  if (service.sysctls !== undefined && !jsonEquals(service.sysctls, ofOwner.sysctls))
+    throw context.error('sysctls', `they apply to the pod of ${owner}; set them there`);
   for (const key of [...podKeys, ...networkKeys])
-    if (service[key] !== undefined) context.note(key, `it has no effect in the pod of ${owner}; set it there`);
+    if (service[key] !== undefined && !jsonEquals(service[key], ofOwner[key]))
+      context.note(key, `it has no effect in the pod of ${owner}; set it there`);
   for (const key of ['placement', 'update_config', 'labels', 'mode'] as const)
     if (service.deploy?.[key] !== undefined)
       context.note(`deploy.${key}`, `it has no effect in the pod of ${owner}; set it there`);
@@ -66,7 +76,7 @@ function checkMember(context: ServiceContext): void {
   const { service } = context;
   if (replicasOf(service) !== 1)
     throw context.error('deploy.replicas', 'services that share a network must have one replica');
-  if (userIdsOf(service.user ?? '') === undefined)
+  if (containersOf(service).some(({ user = '' }) => userIdsOf(user) === undefined))
     throw context.error('user', 'services that share a network need numbers here, such as 1000:1000');
   if (service.init) context.note('init', 'it has no effect on services that share a network');
 }
@@ -81,7 +91,7 @@ function workloadOf(owner: Member, members: readonly Member[]): Workload {
   const own = templateOf(owner);
   const spec: PodSpec = {
     ...own.spec,
-    ...containersOf(members),
+    ...podContainersOf(members),
     shareProcessNamespace: undefined,
     terminationGracePeriodSeconds: Math.max(...templates.map((one) => one.spec.terminationGracePeriodSeconds ?? 0)),
     affinity: {
@@ -114,7 +124,7 @@ function hooksOf(member: Member): Container[] {
 }
 
 /** A service that others depend on is a sidecar, which starts before them and stops after them. */
-function containersOf(members: readonly Member[]): Pick<PodSpec, 'initContainers' | 'containers' | 'volumes'> {
+function podContainersOf(members: readonly Member[]): Pick<PodSpec, 'initContainers' | 'containers' | 'volumes'> {
   const volumes: Volume[] = [];
   const initContainers: Container[] = [];
   const containers: Container[] = [];
@@ -181,7 +191,7 @@ function restartPolicyOf(member: Member, members: readonly Member[]): string | u
   for (const { context } of healthAwaitersOf(member, members))
     context.note('depends_on', `it does not wait for the health of ${member.plan.name}; give both restart: always`);
   if (keepsRunning(member)) return undefined;
-  if (member.context.target.local === undefined)
+  if (mayLackNestor(member.context.target))
     member.context.note('restart', 'a container that may end in a shared pod needs Kubernetes 1.35');
   const { backoffLimit } = member.plan.workload.spec as { backoffLimit?: number };
   if (!backoffLimit) return 'Never';

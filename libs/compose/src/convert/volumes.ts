@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
-import { type Mount, type Volume } from '../load/keys';
-import { parseBytes, resolvePath } from '../load/shapes';
-import { ComposeError, positionOf } from '../problems';
-import { isReplicated, type Named } from '../project';
+import { type Mount } from '../load/keys';
+import { parseBytes } from '../load/shapes';
+import { isReplicated } from '../project';
 import { claimOf, type ImageContent } from './claims';
-import { byteQuantity, ServiceContext } from './context';
+import { ServiceContext } from './context';
 import { mountCopy, mountFiles } from './file-objects';
-import { PodMounts, type VolumeSource } from './pod-mounts';
+import { memory, PodMounts } from './pod-mounts';
 import { isProjectPath } from './project-directories';
+import { driverMountOf } from './volume-drivers';
 
 export interface Storage {
   readonly pod: PodMounts;
@@ -30,6 +30,7 @@ export function storageOf(context: ServiceContext): Storage {
   for (const entry of context.service.tmpfs ?? []) mountTmpfs(context, pod, entry);
   const { shm_size: shmSize } = context.service;
   if (shmSize && !pod.has('/dev/shm')) pod.add(memory(shmSize), { mountPath: '/dev/shm' });
+  checkFileOwners(context);
   mountFiles(context, pod);
   const paths = pod.mounts.map(({ mountPath }) => mountPath);
   const twice = paths.find((path, index) => paths.indexOf(path) !== index);
@@ -64,20 +65,36 @@ function mountPointOf({ target, read_only, volume, image }: Mount) {
   };
 }
 
-function memory(size?: number): VolumeSource {
-  return { emptyDir: { medium: 'Memory', sizeLimit: size ? byteQuantity(size) : undefined } };
-}
+/** All users can write to the tmpfs, and the container's cgroup allows no device files. */
+const fulfilledTmpfsOption = /^(rw|ro|exec|suid|nodev|mode=[01]?777|[ug]id=\d+)$/;
 
 /** `/run:size=64m,mode=755` */
 function mountTmpfs(context: ServiceContext, pod: PodMounts, entry: string): void {
   const [path = '', optionText] = entry.split(':');
   let size: number | undefined;
-  for (const option of optionText?.split(',') ?? []) {
+  const options = optionText?.split(',') ?? [];
+  for (const option of options) {
     const bytes = option.startsWith('size=') ? parseBytes(option.slice('size='.length)) : undefined;
     if (bytes !== undefined) size = bytes;
-    else if (!['rw', 'exec'].includes(option)) context.note('tmpfs', `the option ${option} has no effect`);
+    else if (['noexec', 'nosuid'].includes(option))
+      throw context.error('tmpfs', `the option ${option} is not supported; remove it to run without that protection`);
+    else if (!fulfilledTmpfsOption.test(option)) context.note('tmpfs', `the option ${option} has no effect`);
   }
-  pod.add(memory(size), { mountPath: posix.resolve('/', path) });
+  pod.add(memory(size), { mountPath: posix.resolve('/', path), readOnly: options.includes('ro') || undefined });
+}
+
+/** A mounted config or secret belongs to root. Another owner could read it only if all users could. */
+function checkFileOwners(context: ServiceContext): void {
+  for (const kind of ['configs', 'secrets'] as const)
+    for (const reference of context.service[kind] ?? []) {
+      const { source, uid = '0', gid = '0', mode = 0o444 } = reference;
+      if (uid === '0' && gid === '0') continue;
+      if ((mode & 0o004) === 0) {
+        const wayOut = 'remove mode to let all users of the container read it, or remove uid and gid';
+        throw context.error(kind, `${source} can only belong to root; ${wayOut}`, reference);
+      }
+      context.note(kind, `${source} belongs to root, and all users of the container can read it`, reference);
+    }
 }
 
 function mountBind(context: ServiceContext, pod: PodMounts, mount: Mount): void {
@@ -86,8 +103,10 @@ function mountBind(context: ServiceContext, pod: PodMounts, mount: Mount): void 
   const { local, forbidsHost } = context.target;
   const isOnNode = mount['x-nestor']?.on_node === true;
   const isOwn = isProjectPath(context, mount);
-  if ((isOwn || (local === undefined && !isOnNode)) && mountCopy(context, pod, mount))
-    return context.note('volumes', "the container gets read-only copies of the project's files", mount);
+  if ((isOwn || (local === undefined && !isOnNode)) && mountCopy(context, pod, mount)) {
+    if (!mount.read_only) context.note('volumes', 'the container gets a read-only copy of the file; add :ro', mount);
+    return;
+  }
   if (isOwn) {
     const advice =
       'use a named volume for data, put code into the image, or add :ro to copy up to 100 files and 1 MiB from below the project directory';
@@ -96,8 +115,7 @@ function mountBind(context: ServiceContext, pod: PodMounts, mount: Mount): void 
   if (forbidsHost && ['/etc/localtime', '/etc/timezone'].includes(source))
     return context.note('volumes', `${source} is left out, because the namespace forbids it; set TZ instead`, mount);
   if (local === undefined || forbidsHost) {
-    if (!isOnNode)
-      context.note('volumes', `${source} is a path on the pod's node; use a named volume or a config`, mount);
+    if (!isOnNode) checkNodePath(context, source, mount);
   } else if (!(bind?.create_host_path ?? bind !== undefined) && !existsSync(source))
     throw context.error('volumes', `${source} does not exist; create it, or set bind.create_host_path`, mount);
   const isEngineSocket = /(docker|podman)\.sock$/.test(source);
@@ -105,6 +123,20 @@ function mountBind(context: ServiceContext, pod: PodMounts, mount: Mount): void 
   // Without a type, a missing path becomes a directory. In place of a socket, that would keep the engine from starting.
   const hostPath = { path: source, type: isEngineSocket ? 'Socket' : undefined };
   pod.add({ hostPath }, { ...mountPointOf(mount), mountPropagation: propagationOf(context, mount) });
+}
+
+/** Every machine has these. Nobody expects them to move with a pod, or to be in a backup. */
+const systemPath = /^\/((dev|proc|sys|run|var\/run|var\/log|lib\/modules)(\/|$)|(tmp|etc\/localtime|etc\/timezone)$)/;
+
+/** Data in a path of the node is missing when the pod moves, and is in no backup. */
+function checkNodePath(context: ServiceContext, source: string, mount: Mount): void {
+  const { target, service } = context;
+  if (systemPath.test(source) || service.deploy?.mode === 'global') return;
+  const problem = `${source} is a path on the pod's node`;
+  const mayMove = target.hasSeveralNodes === true && !service.deploy?.placement?.constraints?.length;
+  if (mount.read_only || !mayMove) return context.note('volumes', `${problem}; use a named volume or a config`, mount);
+  const wayOut = 'use a named volume, or mark the mount with x-nestor: { on_node: true }';
+  throw context.error('volumes', `${problem}, and its data would be missing when the pod moves; ${wayOut}`, mount);
 }
 
 function propagationOf(context: ServiceContext, mount: Mount): string | undefined {
@@ -119,14 +151,23 @@ function propagationOf(context: ServiceContext, mount: Mount): string | undefine
 function mountVolume(owner: ServiceContext, pod: PodMounts, mount: Mount): ImageContent[] {
   const volume = mount.source ? owner.project.volumes[mount.source] : undefined;
   const mountPoint = mountPointOf(mount);
-  if (volume === undefined && isReplicated(owner.service)) {
-    owner.note('volumes', `${mount.target} starts empty in each replica, and ends with its pod`, mount);
+  const isEphemeral = mount['x-nestor']?.ephemeral === true;
+  if (isEphemeral && volume !== undefined)
+    throw owner.error('volumes', `only an anonymous volume can be ephemeral; remove the source ${mount.source}`, mount);
+  if (isEphemeral) {
     pod.add({ emptyDir: {} }, mountPoint);
     return [];
   }
-  const direct = volume && driverSourceOf(owner, mount.source ?? '', volume);
+  if (volume === undefined && isReplicated(owner.service)) {
+    const marked = `{ type: volume, target: ${mount.target}, x-nestor: { ephemeral: true } }`;
+    const problem = `${mount.target} would start empty in each replica, and its data would end with the pod`;
+    throw owner.error('volumes', `${problem}; use a named volume, or accept that with ${marked}`, mount);
+  }
+  const direct = volume && driverMountOf(owner.parent, mount.source ?? '', volume);
   if (direct !== undefined) {
-    pod.add(direct, mountPoint);
+    if (direct.source.hostPath && owner.target.local === undefined)
+      checkNodePath(owner, direct.source.hostPath.path, mount);
+    pod.add(direct.source, { ...mountPoint, readOnly: direct.isReadOnly || mountPoint.readOnly });
     return [];
   }
   if (owner.service.deploy?.mode === 'global')
@@ -137,31 +178,4 @@ function mountVolume(owner: ServiceContext, pod: PodMounts, mount: Mount): Image
   if (volume?.external) return [];
   pod.objects.push(claim);
   return mount.volume?.nocopy || mountPoint.subPath ? [] : [{ claimName, mountPath: mountPoint.mountPath }];
-}
-
-/** What the options of the driver `local` mount. Undefined for an ordinary volume. */
-function driverSourceOf({ parent }: ServiceContext, key: string, volume: Named<Volume>): VolumeSource | undefined {
-  const { driver = 'local', driver_opts: { type, device, o = '', ...others } = {} } = volume;
-  const position = positionOf(volume, driver === 'local' ? 'driver_opts' : 'driver');
-  const note = (message: string): void => parent.note(position, `volumes.${key}: ${message}`);
-  if (driver !== 'local') {
-    note(`the driver ${driver} and its options have no effect; the default storage class provides the volume`);
-    return undefined;
-  }
-  const options = [...o.split(',').filter(Boolean), ...Object.keys(others)];
-  const unused = options.filter((option) => !/^(r?bind|rw|addr=.*)$/.test(option));
-  if (unused.length > 0) note(`the options ${unused.map((option) => option.split('=')[0]).join(', ')} have no effect`);
-  if (type === undefined && device === undefined) return undefined;
-  if (type === 'tmpfs') {
-    note('each pod gets a tmpfs of its own');
-    return memory();
-  }
-  if (device && options.some((option) => /^r?bind$/.test(option))) {
-    if (parent.target.local === undefined) note(`${device} is a path on the pod's node`);
-    return { hostPath: { path: resolvePath(device, parent.project.directory) } };
-  }
-  const [, host, path] = /^(.*):(\/.*)$/.exec(device ?? '') ?? [];
-  const server = options.find((option) => option.startsWith('addr='))?.slice('addr='.length) ?? host;
-  if (type?.startsWith('nfs') && server && path) return { nfs: { server, path } };
-  throw new ComposeError(position, `volumes.${key}: driver_opts can only mount a directory (o: bind), NFS or a tmpfs`);
 }

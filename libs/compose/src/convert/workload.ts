@@ -62,7 +62,7 @@ function kindOf(context: ServiceContext): 'Deployment' | 'DaemonSet' | 'Job' {
   const { when, maxAttempts } = restartPolicyOf(context.service);
   if (deploy?.mode === 'global-job')
     throw context.error('deploy.mode', 'global-job is not supported; use replicated-job');
-  if (context.service['x-nestor']?.schedule !== undefined) return 'Job';
+  if (context.service.triggers !== undefined) return 'Job';
   if (deploy?.mode === 'global') return 'DaemonSet';
   if (deploy?.mode === 'replicated-job' || isAwaitedToComplete(context) || when === 'never') return 'Job';
   if (when === 'always' || deploy?.update_config !== undefined) return 'Deployment';
@@ -86,6 +86,11 @@ export function workloadOf(context: ServiceContext, template: Required<PodTempla
     annotations: own.annotations,
   };
   if (kind === 'Job') return { apiVersion: 'batch/v1', kind, metadata, spec: jobSpecOf(context, template) };
+  if (context.service.maxDurationMs !== undefined)
+    throw context.error(
+      'x-nestor.max_duration',
+      `the service keeps running as a ${kind}; to run it once, set restart: "no"`,
+    );
   reportRestartDifferences(context, kind);
   const common = {
     selector: { matchLabels: context.selector },
@@ -105,7 +110,7 @@ function reportRestartDifferences(context: ServiceContext, kind: string): void {
   const { deploy } = context.service;
   const { when, maxAttempts } = restartPolicyOf(context.service);
   const path = deploy?.restart_policy ? 'deploy.restart_policy' : 'restart';
-  if ((when === 'never' || when === 'on-failure') && nodeRestartPolicyOf(context) === undefined)
+  if (when === 'never' && nodeRestartPolicyOf(context) === undefined)
     context.note(path, `a ${kind} restarts the service whenever it ends`);
   if (maxAttempts !== undefined) context.note(path, `a ${kind} restarts the service any number of times`);
   if (kind === 'DaemonSet' && replicasOf(context.service) !== 1)
@@ -138,12 +143,15 @@ function jobSpecOf(context: ServiceContext, { metadata, spec }: Required<PodTemp
   const backoffLimit = isRestarted ? (maxAttempts ?? UNLIMITED) : withoutRestarts;
   // With a limit, each attempt gets a pod, because Kubernetes would delete the only one with its log.
   const pod = { restartPolicy: isRestarted && !maxAttempts ? 'OnFailure' : 'Never', ...spec };
-  const counts = replicas !== 1 && { completions: replicas, parallelism: replicas };
+  const limits = {
+    ...(replicas !== 1 && { completions: replicas, parallelism: replicas }),
+    activeDeadlineSeconds: wholeSeconds(service.maxDurationMs ?? 0) || undefined,
+  };
   if (replicas <= 1 || pod.restartPolicy !== 'Never')
-    return { ...counts, backoffLimit, template: { metadata, spec: pod } };
+    return { ...limits, backoffLimit, template: { metadata, spec: pod } };
   // A Job that reaches its own limit deletes the replicas that still run, so each replica gets a limit.
   return {
-    ...counts,
+    ...limits,
     completionMode: 'Indexed',
     backoffLimitPerIndex: backoffLimit,
     // An indexed Job overwrites `hostname`.

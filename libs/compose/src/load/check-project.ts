@@ -1,7 +1,7 @@
-import { ComposeError, type Position, positionOf, type Note } from '../problems';
-import { dependenciesOf, networkOwnerOf, networksOf, type Project, replicasOf } from '../project';
+import { ComposeError, type Position, positionOf, type Note, throwAll } from '../problems';
+import { containersOf, dependenciesOf, networkOwnerOf, networksOf, pathOf, type Project, replicasOf } from '../project';
 import { type ComposeFile, fileShape, type Service } from './keys';
-import { type Shape, suggestion } from './shapes';
+import { type Limitation, type Shape, suggestion } from './shapes';
 
 const MAX_DEPENDENCY_CHAIN = 100;
 
@@ -16,8 +16,8 @@ export function checkProject(project: Project, missing: ComposeError[]): void {
   for (const name of project.selected) {
     const service = project.services[name] ?? {};
     checkReferences(project, name, service, missing);
-    for (const [key, problem] of contradictionsOf(service))
-      throw new ComposeError(positionOf(service, key), `services.${name}: ${problem}`);
+    for (const [key, problem] of contradictionsOf(service, project))
+      throw new ComposeError(positionOf(service, key), `${pathOf(project, name)}: ${problem}`);
   }
 }
 
@@ -26,18 +26,28 @@ function checkReferences(project: Project, name: string, service: Service, missi
     const known = Object.keys(project[kind]);
     if (known.includes(key)) return;
     const hint = suggestion(key, known) || `; add it under the top-level key "${kind}"`;
-    missing.push(new ComposeError(position, `services.${name}.${kind}: ${key} is not defined${hint}`));
+    missing.push(new ComposeError(position, `${pathOf(project, name)}.${kind}: ${key} is not defined${hint}`));
   };
   for (const key of networksOf(service)) check('networks', key, positionOf(service.networks, key));
-  for (const mount of service.volumes ?? [])
-    if (mount.type === 'volume' && mount.source) check('volumes', mount.source, positionOf(mount));
-  for (const config of service.configs ?? []) check('configs', config.source, positionOf(config));
-  for (const secret of [...(service.secrets ?? []), ...(service.build?.secrets ?? [])])
-    check('secrets', secret.source, positionOf(secret));
+  for (const { volumes = [], configs = [], secrets = [] } of containersOf(service)) {
+    for (const mount of volumes)
+      if (mount.type === 'volume' && mount.source) check('volumes', mount.source, positionOf(mount));
+    for (const config of configs) check('configs', config.source, positionOf(config));
+    for (const secret of secrets) check('secrets', secret.source, positionOf(secret));
+  }
+  for (const secret of service.build?.secrets ?? []) check('secrets', secret.source, positionOf(secret));
 }
 
-function* contradictionsOf(service: Service): Generator<[keyof Service | '', string]> {
-  const { build, deploy, scale, healthcheck } = service;
+function* contradictionsOf(service: Service, { services }: Project): Generator<[keyof Service | '', string]> {
+  const { build, deploy, scale, healthcheck, triggers } = service;
+  if (triggers !== undefined && triggers.manual === undefined && !triggers.schedule?.length)
+    yield ['triggers', 'a job needs triggers: a schedule, or manual: true'];
+  const job = Object.keys(dependenciesOf(service)).find((other) => services[other]?.triggers !== undefined);
+  if (triggers === undefined && job !== undefined)
+    yield [
+      'depends_on',
+      `a service cannot depend on the job ${job}; make that a service, and wait for service_completed_successfully`,
+    ];
   if (!service.image && build === undefined && service.provider === undefined) yield ['', 'it needs image or build'];
   if (build?.dockerfile && build.dockerfile_inline)
     yield ['build', 'dockerfile and dockerfile_inline exclude each other'];
@@ -83,7 +93,7 @@ export function selectServices(
       const position = positionOf(service.depends_on, other) ?? positionOf(service);
       if (path.includes(other))
         throw new ComposeError(position, `services depend on each other: ${[...path, other].join(' -> ')}`);
-      const problem = `services.${name} depends on ${other}, ${whyDisabled(other, known)}`;
+      const problem = `${pathOf({ services }, name)} depends on ${other}, ${whyDisabled(other, known)}`;
       if (enabled.includes(other)) visit(other, [...path, other]);
       else if (required || !known.includes(other)) throw new ComposeError(position, problem);
       else note(position, problem);
@@ -101,8 +111,9 @@ function whyDisabled(name: string, known: readonly string[]): string {
   return known.includes(name) ? 'whose profile is not active' : `which is not defined${suggestion(name, known)}`;
 }
 
-/** Reports each key that the table of keys marks as a note or an error. @throws ComposeError */
+/** Reports each key that the table of keys marks as a note or an error. @throws ComposeError with all errors */
 export function reportLimitations(file: ComposeFile, note: Note): void {
+  const errors: ComposeError[] = [];
   const visit = (value: unknown, shape: Shape<unknown>, path: string, outer?: Position): void => {
     if (typeof value !== 'object' || value === null) return;
     for (const [key, inner] of Object.entries(value)) {
@@ -113,10 +124,19 @@ export function reportLimitations(file: ComposeFile, note: Note): void {
       // The short syntax yields keys that are not written anywhere.
       const position = positionOf(value, key) ?? outer;
       if (limitation === undefined) visit(inner, innerShape, innerPath, position);
+      else if (asksForNothing(inner, limitation)) continue;
       else if (limitation.severity === 'note')
         note(position, `${innerPath.slice(1)} has no effect: ${limitation.reason}`);
-      else throw new ComposeError(position, `${innerPath.slice(1)} is not supported: ${limitation.reason}`);
+      else if (limitation.severity === 'error')
+        errors.push(new ComposeError(position, `${innerPath.slice(1)} is not supported: ${limitation.reason}`));
     }
   };
   visit(file, fileShape, '');
+  throwAll(errors);
+}
+
+function asksForNothing(value: unknown, { fulfilled }: Limitation): boolean {
+  if (Array.isArray(value)) return value.length === 0;
+  // A number is text if it has quotes, or comes from a variable.
+  return fulfilled.some((one) => one === value || String(one) === value);
 }

@@ -10,10 +10,15 @@ export function withImagesOfCopy(project: Project, copy: string): Project {
   const rename = (image: string): string => `${withTag(image)}-copy-${copy}`.replace(/:latest-(?=copy-[^:]*$)/, ':');
   const services = Object.entries(project.services).map(([name, service]): [string, Service] => {
     const image = nameOf(name, service);
+    const isBuilt = (one?: string): one is string => one !== undefined && built.includes(withTag(one));
+    const hooks = service.pre_start?.map((hook) =>
+      isBuilt(hook.image) ? { ...hook, image: rename(hook.image) } : hook,
+    );
+    const withHooks = { ...service, ...(hooks && { pre_start: hooks }) };
     // A service without `build` may run the image that another one builds.
-    if (!built.includes(withTag(image))) return [name, service];
+    if (!isBuilt(image)) return [name, withHooks];
     const build = service.build && { ...service.build, tags: service.build.tags?.map(rename) };
-    return [name, { ...service, image: rename(image), build }];
+    return [name, { ...withHooks, image: rename(image), build }];
   });
   return { ...project, services: Object.fromEntries(services) };
 }

@@ -1,5 +1,5 @@
 import { isObject } from '#machinery';
-import { dependenciesOf, networksOf, type Project } from '../project';
+import { dependenciesOf, networksOf, type Project, sourcesOf, splitJobs } from '../project';
 import { fileShape, type Service } from './keys';
 import { bytes, duration, fileMode, type Shape } from './shapes';
 
@@ -10,7 +10,7 @@ export function exportProject(project: Project): Record<string, unknown> {
     const keys = entries.flatMap(([, service]) => {
       if (kind === 'networks') return networksOf(service);
       const ofBuild = kind === 'secrets' ? service.build?.secrets : undefined;
-      return [...(service[kind] ?? []), ...(ofBuild ?? [])].map(({ source }) => source);
+      return [...sourcesOf(service, kind), ...(ofBuild ?? []).map(({ source }) => source)];
     });
     const resources = Object.entries<{ readonly external: boolean }>(project[kind]).filter(([key]) =>
       keys.includes(key),
@@ -19,7 +19,7 @@ export function exportProject(project: Project): Record<string, unknown> {
   };
   const file = {
     name: project.name,
-    services: Object.fromEntries(entries),
+    ...splitJobs(Object.fromEntries(entries)),
     networks: used('networks'),
     volumes: used('volumes'),
     secrets: used('secrets'),

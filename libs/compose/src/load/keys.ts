@@ -1,7 +1,18 @@
 /**
- * Every key of the Compose specification. A key is honoured unless it is a `warning` or an `error`. Where only some values of a key
- * can be honoured, the converter reports the others.
+ * Every key of the Compose specification, with container-keys.ts. A key is honoured unless it is `needless`, `withoutEffect` or an `error`.
+ * It is an error if ignoring it could do harm. Where only some values of a key can be honoured, the converter reports the others.
  */
+import {
+  containerKeys,
+  fileReferences,
+  type mount,
+  noGpus,
+  noModels,
+  noSuchLimit,
+  podNetwork,
+  preStartHook,
+  windowsOnly,
+} from './container-keys';
 import {
   boolean,
   bytes,
@@ -9,65 +20,40 @@ import {
   dictionary,
   duration,
   error,
-  fileMode,
   list,
   localPath,
   mapping,
+  needless,
   number,
   oneOf,
   oneOrList,
   orList,
   orShort,
-  refined,
   replaced,
   scalar,
-  type Shape,
   text,
   type ValueOf,
   withoutEffect,
 } from './shapes';
-import { parsePortRange, propagations } from './short-syntax';
+import { parsePortRange } from './short-syntax';
 import {
   assignments,
   buildContext,
+  buildContexts,
   command,
   extraHosts,
   healthTest,
+  matching,
   names,
   oneOrMoreNames,
+  only,
   portOrRange,
-  shortMount,
-  withCleanPaths,
 } from './values';
 
-const noSuchSetting = withoutEffect('Kubernetes has no such setting for a container');
-const useCpus = withoutEffect('Kubernetes has no such setting; use cpus');
-const windowsOnly = withoutEffect('it is for Windows containers');
-const podNetwork = withoutEffect("pods get their addresses and interfaces from the cluster's network");
 const notForBuilder = withoutEffect('Nestor does not pass it to the builder; build the image yourself if you need it');
-const noDevices = withoutEffect('the container gets no devices of the node, unless it is privileged');
-const noRollback = withoutEffect('a failed update stops, and is not rolled back');
+const noRollback = withoutEffect('the first replica that fails stops an update, and a rollback is like an update');
 const nodeBackOff = withoutEffect("the node's back-off decides when a container restarts");
-const noModels = error('Nestor has no model runner; run the model as a service');
 const noDrivers = error('Nestor has no drivers or templates for configs and secrets; use file or environment');
-
-/** The short syntax of a mapping, which is the value of one of its keys. */
-function only<K extends string, T>(key: K, value: Shape<T>): Shape<Record<K, T>> {
-  return { decode: (node, context) => ({ [key]: value.decode(node, context) }) as Record<K, T> };
-}
-
-function matching(expected: string, pattern: RegExp): Shape<string> {
-  return scalar(expected, (value) => (pattern.test(value) ? value : undefined));
-}
-
-const fileOwner = withoutEffect('the file belongs to root, and all users can read it');
-const fileReferences = list(
-  orShort(
-    mapping({ source: text, target: text, mode: fileMode, uid: fileOwner, gid: fileOwner }, ['source']),
-    only('source', text),
-  ),
-  ({ source, target }) => target ?? source,
-);
 
 const build = mapping({
   context: buildContext,
@@ -84,11 +70,11 @@ const build = mapping({
   extra_hosts: extraHosts,
   shm_size: bytes,
   secrets: fileReferences,
-  additional_contexts: notForBuilder,
+  additional_contexts: buildContexts,
   cache_to: notForBuilder,
   entitlements: notForBuilder,
   isolation: windowsOnly,
-  no_cache_filter: notForBuilder,
+  no_cache_filter: error('the stages would come from the cache; set no_cache'),
   platforms: notForBuilder,
   privileged: notForBuilder,
   provenance: notForBuilder,
@@ -103,8 +89,8 @@ const deploy = mapping({
   labels: assignments,
   endpoint_mode: oneOf('vip', 'dnsrr'),
   resources: mapping({
-    limits: mapping({ cpus: number, memory: bytes, pids: noSuchSetting }),
-    reservations: mapping({ cpus: number, memory: bytes, devices: noDevices, generic_resources: noDevices }),
+    limits: mapping({ cpus: number, memory: bytes, pids: noSuchLimit }),
+    reservations: mapping({ cpus: number, memory: bytes, devices: noGpus, generic_resources: noGpus }),
   }),
   placement: mapping({
     constraints: list(text),
@@ -142,54 +128,17 @@ const port = mapping(
   ['target'],
 );
 
-const mount = mapping(
-  {
-    type: oneOf('bind', 'volume', 'tmpfs', 'image', 'npipe', 'cluster'),
-    source: text,
-    target: text,
-    read_only: boolean,
-    consistency: withoutEffect('mounts are always consistent'),
-    bind: mapping({
-      create_host_path: boolean,
-      propagation: oneOf(...propagations),
-      recursive: noSuchSetting,
-      selinux: withoutEffect('files keep their SELinux labels'),
-    }),
-    volume: mapping({ nocopy: boolean, subpath: text, labels: withoutEffect('give the labels to a named volume') }),
-    tmpfs: mapping({ size: bytes, mode: withoutEffect('all users can write to a tmpfs') }),
-    image: mapping({ subpath: text }),
-    'x-nestor': mapping({ on_node: boolean }),
-  },
-  ['type', 'target'],
-);
-
-const likeContainer = withoutEffect("the hook runs with the container's own settings");
-const hooks = list(
-  mapping(
-    { command, user: likeContainer, privileged: likeContainer, working_dir: likeContainer, environment: likeContainer },
-    ['command'],
-  ),
-);
-
 const dependency = mapping({
   condition: oneOf('service_started', 'service_healthy', 'service_completed_successfully'),
   required: boolean,
   restart: boolean,
 });
 
-const attachment = mapping({
-  aliases: names,
-  driver_opts: podNetwork,
-  gw_priority: podNetwork,
-  interface_name: podNetwork,
-  ipv4_address: podNetwork,
-  ipv6_address: podNetwork,
-  link_local_ips: podNetwork,
-  mac_address: podNetwork,
-  priority: podNetwork,
-});
+/** A command in a running container. */
+const execKeys = { command, user: text, working_dir: text, environment: assignments };
 
-const envFile = mapping({ path: localPath, required: boolean, format: oneOf('raw') }, ['path']);
+const noMorePrivileges = 'the command has the privileges of its container';
+const likeContainer = withoutEffect(noMorePrivileges, 'false');
 
 const watchRule = mapping(
   {
@@ -199,9 +148,7 @@ const watchRule = mapping(
     ignore: oneOrMoreNames,
     include: oneOrMoreNames,
     initial_sync: boolean,
-    exec: mapping({ command, user: text, working_dir: text, environment: assignments, privileged: likeContainer }, [
-      'command',
-    ]),
+    exec: mapping({ ...execKeys, privileged: likeContainer }, ['command']),
   },
   ['path', 'action'],
 );
@@ -216,34 +163,14 @@ const domains = replaced(oneOrList(list<string>(domain, (name) => name)));
 /** All published ports of a service, none, or those with the given numbers. A later file replaces the value. */
 const publicPorts = orShort<boolean | number[]>(replaced(list<number>(count)), boolean);
 
-export const serviceShape = mapping({
-  // What runs
-  image: text,
+/** The keys that services and jobs have in common. */
+const workloadKeys = {
+  ...containerKeys,
   build: orShort(build, only('context', buildContext)),
-  pull_policy: matching('a pull policy', /^(always|never|build|missing|if_not_present|refresh|daily|weekly|every_.+)$/),
-  pull_refresh_after: withoutEffect('use pull_policy: always'),
-  platform: withoutEffect('nodes run the image of their own platform; only a build uses it'),
-  entrypoint: command,
-  command,
-  working_dir: text,
-  environment: assignments,
-  env_file: oneOrList(list(orShort(envFile, only('path', localPath)), ({ path }) => path)),
-  init: boolean,
-  stdin_open: boolean,
-  tty: boolean,
-  labels: assignments,
-  label_file: oneOrList(list(localPath)),
-  annotations: assignments,
   extends: orShort(mapping({ service: text, file: localPath }, ['service']), only('service', text)),
   profiles: names,
-  attach: withoutEffect('up shows no logs; use nestor compose logs'),
-  develop: mapping({ watch: list(watchRule) }),
-  logging: withoutEffect("the node keeps the container's log"),
-  runtime: withoutEffect("the container runs with the node's default runtime"),
-  provider: error('Nestor runs no provider plugins'),
-  models: noModels,
-
-  // Start, health and end
+  stdin_open: boolean,
+  tty: boolean,
   depends_on: orList<Dependency>(dictionary(dependency), (name) => [
     name,
     { condition: 'service_started', required: true },
@@ -257,29 +184,34 @@ export const serviceShape = mapping({
     start_period: duration,
     start_interval: duration,
   }),
+  ports: list(portOrRange(port), (one) => [one.host_ip, one.published, one.target, one.protocol ?? 'tcp'].join()),
+  expose: names,
+};
+
+export const serviceShape = mapping({
+  ...workloadKeys,
   restart: matching(
     'no, always, on-failure[:N] or unless-stopped',
     /^(no|false|always|on-failure(:\d+)?|unless-stopped|)$/,
   ),
   scale: count,
   deploy,
-  pre_start: list(
-    mapping({
-      command,
-      image: text,
-      working_dir: text,
-      environment: assignments,
-      user: text,
-      privileged: boolean,
-      per_replica: boolean,
-    }),
+  pre_start: list(preStartHook),
+  // A `post_start` that lacks a privilege fails the command. Nothing reports the result of a `pre_stop`.
+  post_start: list(mapping({ ...execKeys, privileged: likeContainer }, ['command'])),
+  pre_stop: list(
+    mapping(
+      { ...execKeys, privileged: error(`${noMorePrivileges}; remove the key, or set it on the service`, 'false') },
+      ['command'],
+    ),
   ),
-  post_start: hooks,
-  pre_stop: hooks,
-  stop_grace_period: duration,
-  stop_signal: withoutEffect("the container gets its image's stop signal"),
-
-  // Network
+  container_name: text,
+  links: names,
+  external_links: withoutEffect('services of other projects have the name SERVICE.PROJECT'),
+  // `up` shows no logs.
+  attach: needless,
+  develop: mapping({ watch: list(watchRule) }),
+  provider: error('Nestor runs no provider plugins'),
   'x-nestor': mapping({
     domain: domains,
     redirect_from: domains,
@@ -289,73 +221,20 @@ export const serviceShape = mapping({
     max_body_size: bytes,
     timeout: duration,
     schedule: text,
+    max_duration: duration,
   }),
-  container_name: text,
-  hostname: text,
-  links: names,
-  networks: orList(dictionary(attachment), (name) => [name, {}]),
-  network_mode: text,
-  ports: list(portOrRange(port), (one) => [one.host_ip, one.published, one.target, one.protocol ?? 'tcp'].join()),
-  expose: names,
-  extra_hosts: extraHosts,
-  dns_search: oneOrMoreNames,
-  dns_opt: names,
-  dns: withoutEffect("the cluster's DNS resolves all names"),
-  domainname: withoutEffect('put the domain into hostname'),
-  external_links: withoutEffect('services of other projects have the name SERVICE.PROJECT'),
-  mac_address: podNetwork,
-
-  // Files
-  volumes: list(refined(orShort(mount, shortMount), withCleanPaths), ({ target }) => target),
-  volumes_from: names,
-  configs: fileReferences,
-  secrets: fileReferences,
-  tmpfs: oneOrMoreNames,
-  shm_size: bytes,
-  read_only: boolean,
-  storage_opt: noSuchSetting,
-  use_api_socket: error('pods get no access to the engine; mount its socket if you need that'),
-
-  // Rights
-  user: text,
-  group_add: names,
-  privileged: boolean,
-  cap_add: names,
-  cap_drop: names,
-  security_opt: names,
-  sysctls: assignments,
-  ipc: text,
-  pid: text,
-  uts: noSuchSetting,
-  cgroup: noSuchSetting,
-  userns_mode: withoutEffect("the container runs in the node's user namespace"),
-  devices: noDevices,
-  device_cgroup_rules: noDevices,
-  gpus: noDevices,
-  credential_spec: windowsOnly,
-  isolation: windowsOnly,
-
-  // Resources
-  cpus: number,
-  mem_limit: bytes,
-  mem_reservation: bytes,
-  cpu_count: useCpus,
-  cpu_percent: useCpus,
-  cpu_period: useCpus,
-  cpu_quota: useCpus,
-  cpu_rt_period: useCpus,
-  cpu_rt_runtime: useCpus,
-  cpu_shares: useCpus,
-  cpuset: useCpus,
-  blkio_config: noSuchSetting,
-  cgroup_parent: noSuchSetting,
-  mem_swappiness: noSuchSetting,
-  memswap_limit: noSuchSetting,
-  oom_kill_disable: noSuchSetting,
-  oom_score_adj: noSuchSetting,
-  pids_limit: noSuchSetting,
-  ulimits: withoutEffect("the container has the limits of the node's runtime"),
 });
+
+const schedule = mapping(
+  { cron: text, timezone: text, concurrency: oneOf('forbid', 'queue'), missed_fires: oneOf('one', 'skip') },
+  ['cron'],
+);
+const triggers = mapping({
+  manual: boolean,
+  schedule: list(orShort(schedule, only('cron', text)), ({ cron }) => cron),
+});
+
+export const jobShape = mapping({ ...workloadKeys, triggers, 'x-nestor': mapping({ max_duration: duration }) });
 
 /** `external: { name: … }` is the old way to write `name`. */
 const external = orShort<boolean | { readonly name?: string }>(mapping({ name: text }), boolean);
@@ -366,7 +245,7 @@ const network = mapping({
   internal: boolean,
   attachable: boolean,
   driver: text,
-  driver_opts: podNetwork,
+  driver_opts: dictionary(text),
   enable_ipv4: podNetwork,
   enable_ipv6: podNetwork,
   ipam: podNetwork,
@@ -390,6 +269,7 @@ export const fileShape = mapping({
   name: text,
   include: list(orShort(include, only('path', paths))),
   services: dictionary(serviceShape),
+  jobs: dictionary(jobShape),
   networks: dictionary(network),
   volumes: dictionary(volume),
   configs: dictionary(config),
@@ -398,7 +278,14 @@ export const fileShape = mapping({
 });
 
 export type ComposeFile = ValueOf<typeof fileShape>;
-export type Service = ValueOf<typeof serviceShape>;
+/** A service, or with `triggers` a job. */
+export type Service = ValueOf<typeof serviceShape> & {
+  readonly triggers?: ValueOf<typeof triggers>;
+  /** `x-nestor.max_duration`, which the converter moves here. */
+  readonly maxDurationMs?: number;
+};
+export type Schedule = ValueOf<typeof schedule>;
+export type PreStartHook = ValueOf<typeof preStartHook>;
 export type Dependency = ValueOf<typeof dependency>;
 export type WatchRule = ValueOf<typeof watchRule>;
 export type Port = ValueOf<typeof port>;

@@ -92,7 +92,9 @@ describe('selection', () => {
 });
 
 it('gives the line of an option of the short syntax that has no effect', () => {
-  expect(load(web('volumes:', '  - ./a:/a:Z')).warnings).toEqual([expect.stringMatching(/^compose.yaml:5: .*selinux/)]);
+  expect(load(web('volumes:', '  - ./a:/a:U')).warnings).toEqual([
+    expect.stringMatching(/^compose.yaml:5: .*option "U"/),
+  ]);
 });
 
 describe('limits', () => {

@@ -2,12 +2,19 @@ import { dirname, join } from 'node:path';
 import { ComposeError, type Position, positionOf } from '../problems';
 import { isReadableAsFile, readText } from './files';
 import { type Interpolation } from './interpolate';
-import { type ComposeFile, fileShape, type Service, serviceShape } from './keys';
+import { type ComposeFile, fileShape, jobShape, type Service, serviceShape } from './keys';
 import { withEnvFiles } from './locate';
 import { type Shape, suggestion } from './shapes';
 import { parseYamlTrees, type YamlNode } from './yaml-tree';
 
 const MAX_CHAIN = 100;
+
+type Section = 'services' | 'jobs';
+
+const sections: Record<Section, { readonly noun: string; readonly shape: Shape<Service> }> = {
+  services: { noun: 'service', shape: serviceShape },
+  jobs: { noun: 'job', shape: jobShape },
+};
 
 interface Scope extends Interpolation {
   readonly directory: string;
@@ -43,10 +50,16 @@ function resolveDocument(document: YamlNode, scope: Scope): ComposeFile {
   let included: ComposeFile = {};
   for (const entry of include) included = merge(fileShape, loadIncluded(entry, scope), included);
   const file = merge(fileShape, included, own);
-  if (file.services === undefined) return file;
-  const services = { ...file.services };
-  for (const name of Object.keys(services)) services[name] = extended(file, name, scope, []);
-  return { ...file, services };
+  const resolve = (section: Section): Record<string, Service> => {
+    const resolved: Record<string, Service> = { ...file[section] };
+    for (const name of Object.keys(resolved)) resolved[name] = extended(file, section, name, scope, []);
+    return resolved;
+  };
+  return {
+    ...file,
+    ...(file.services && { services: resolve('services') }),
+    ...(file.jobs && { jobs: resolve('jobs') }),
+  };
 }
 
 /** An included file is a project of its own, with its own directory and `.env`. */
@@ -68,21 +81,28 @@ function readDocuments(file: string, position: Position | undefined): YamlNode[]
 }
 
 /** @param visited the positions of the `extends` keys that have led here */
-function extended(file: ComposeFile, name: string, scope: Scope, visited: readonly string[]): Service {
-  const { extends: base, ...own } = file.services?.[name] ?? {};
+function extended(
+  file: ComposeFile,
+  section: Section,
+  name: string,
+  scope: Scope,
+  visited: readonly string[],
+): Service {
+  const { noun, shape } = sections[section];
+  const { extends: base, ...own }: Service = file[section]?.[name] ?? {};
   if (base === undefined) return own;
   const position = positionOf(own, 'extends');
   const step = `${position?.file}:${name}`;
-  if (visited.includes(step)) throw new ComposeError(position, `the service ${name} extends itself`);
+  if (visited.includes(step)) throw new ComposeError(position, `the ${noun} ${name} extends itself`);
   if (visited.length === MAX_CHAIN)
     throw new ComposeError(position, `extends is nested more than ${MAX_CHAIN} levels deep`);
   const baseFile = base.file === undefined ? file : loadBase(base.file, position, scope);
-  const known = Object.keys(baseFile.services ?? {});
+  const known = Object.keys(baseFile[section] ?? {});
   if (!known.includes(base.service)) {
-    const problem = `there is no service ${base.service} in ${base.file ?? 'this file'}`;
-    throw new ComposeError(position, `services.${name}.extends: ${problem}${suggestion(base.service, known)}`);
+    const problem = `there is no ${noun} ${base.service} in ${base.file ?? 'this file'}`;
+    throw new ComposeError(position, `${section}.${name}.extends: ${problem}${suggestion(base.service, known)}`);
   }
-  return merge(serviceShape, extended(baseFile, base.service, scope, [...visited, step]), own);
+  return merge(shape, extended(baseFile, section, base.service, scope, [...visited, step]), own);
 }
 
 /** Paths in a file that is extended are relative to that file. */

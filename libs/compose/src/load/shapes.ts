@@ -14,8 +14,10 @@ export interface DecodeContext extends Interpolation {
 
 /** Why a key is not honoured. */
 export interface Limitation {
-  readonly severity: 'note' | 'error';
+  readonly severity: 'none' | 'note' | 'error';
   readonly reason: string;
+  /** The values that ask for what happens anyway. They are not reported. A boolean is text here. */
+  readonly fulfilled: readonly unknown[];
 }
 
 /** Describes a value of a Compose file: its syntaxes, and how a later file changes it. */
@@ -111,14 +113,17 @@ const anything: Shape<unknown> = {
   },
 };
 
+/** The project runs without this key, and nobody needs to know. */
+export const needless: Shape<unknown> = { ...anything, limitation: { severity: 'none', reason: '', fulfilled: [] } };
+
 /** The project runs without this key, with a note. */
-export function withoutEffect(reason: string): Shape<unknown> {
-  return { ...anything, limitation: { severity: 'note', reason } };
+export function withoutEffect(reason: string, ...fulfilled: (string | number)[]): Shape<unknown> {
+  return { ...anything, limitation: { severity: 'note', reason, fulfilled } };
 }
 
-/** The project cannot run with this key. */
-export function error(reason: string): Shape<unknown> {
-  return { ...anything, limitation: { severity: 'error', reason } };
+/** The project must not run with this key. The reason names the way out. */
+export function error(reason: string, ...fulfilled: (string | number)[]): Shape<unknown> {
+  return { ...anything, limitation: { severity: 'error', reason, fulfilled } };
 }
 
 /** A value whose short syntax is text. `short` returns the long syntax. */

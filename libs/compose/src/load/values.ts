@@ -8,6 +8,7 @@ import {
   oneOrList,
   orList,
   orShort,
+  refined,
   replaced,
   resolvePath,
   scalar,
@@ -17,6 +18,15 @@ import {
 import { parseAssignment, parseHostEntry, parseMount, parsePorts, type ShortMount, splitCommand } from './short-syntax';
 
 /** Shapes that several keys share, or that need more code than fits into the table of keys. */
+
+/** The short syntax of a mapping, which is the value of one of its keys. */
+export function only<K extends string, T>(key: K, value: Shape<T>): Shape<Record<K, T>> {
+  return { decode: (node, context) => ({ [key]: value.decode(node, context) }) as Record<K, T> };
+}
+
+export function matching(expected: string, pattern: RegExp): Shape<string> {
+  return scalar(expected, (value) => (pattern.test(value) ? value : undefined));
+}
 
 export const names = list(text, (name) => name);
 
@@ -102,3 +112,12 @@ export function isRemote(context: string): boolean {
 export const buildContext = scalar('a path or a URL', (value, { directory }) =>
   isRemote(value) ? value : resolvePath(value, directory),
 );
+
+/** Build contexts by name. One that starts with a word and a colon, such as `docker-image://alpine`, is no path. */
+export const buildContexts = refined(assignments, (contexts, { directory }) => {
+  const resolved = Object.entries(contexts).map(([name, value]): [string, string | null] => {
+    const isPath = value !== null && !isRemote(value) && !/^[a-z-]{2,}:/.test(value);
+    return [name, isPath ? resolvePath(value, directory) : value];
+  });
+  return { ...contexts, ...Object.fromEntries(resolved) };
+});

@@ -21,8 +21,14 @@ services:
       cache_from: [example/web:0]
       extra_hosts: { mirror: 192.0.2.7 }
       shm_size: 128m
-      secrets: [{ source: token, target: npm, mode: 0400 }]
+      secrets:
+        - { source: token, target: npm, mode: 0400 }
+        - { source: password, target: by-user, uid: '1' }
+        - { source: password, target: by-group, gid: '1' }
+      additional_contexts: { base: 'docker-image://alpine', assets: ./shared }
     pull_policy: always
+    platform: linux/arm64
+    logging: { driver: none }
     entrypoint: /start --now
     command: [serve, '$$(hostname)']
     working_dir: /srv
@@ -48,8 +54,9 @@ services:
         user: '5'
         privileged: true
         per_replica: false
-    post_start: [{ command: warm-up }]
-    pre_stop: [{ command: drain }]
+    post_start: [{ command: warm-up, user: root, working_dir: /cache, environment: { LEVEL: full } }]
+    pre_stop: [{ command: drain, user: root, working_dir: /run, environment: { WAIT: '5' } }]
+    stop_signal: SIGINT
     stop_grace_period: 1m
     container_name: shop_web
     hostname: front
@@ -73,9 +80,14 @@ services:
       - { type: tmpfs, target: /cache, tmpfs: { size: 10m } }
       - { type: image, source: example/assets, target: /assets, image: { subpath: public } }
       - exported:/exported
-      - plugged:/plugged
-    configs: [{ source: page, target: /index.html, mode: 0440 }, from-file, from-variable, theirs]
-    secrets: [{ source: token, target: api-token, mode: 0400 }, password, vault]
+      - plain:/plain
+    configs:
+      - { source: page, target: /index.html, mode: 0440 }
+      - { source: from-file, uid: '1' }
+      - { source: from-variable, gid: '1' }
+      - theirs
+    secrets:
+      [{ source: token, target: api-token, mode: 0400 }, { source: password, uid: '1' }, { source: vault, gid: '1' }]
     tmpfs: /run/lock
     shm_size: 1g
     read_only: true
@@ -100,7 +112,7 @@ services:
     image: example/worker
     build: { dockerfile_inline: FROM scratch }
     healthcheck: { test: 'true', disable: true }
-    ports: [{ target: 80, published: '8080', mode: host }]
+    ports: [{ target: 80, published: '8080', mode: host, x-nestor: { public: true } }]
     deploy:
       replicas: 3
       labels: { cost: high }
@@ -112,18 +124,18 @@ services:
         max_replicas_per_node: 1
       restart_policy: { condition: on-failure, max_attempts: 2 }
       update_config: { parallelism: 2, delay: 5s, order: start-first, failure_action: rollback }
-  agent: { image: example/agent, network_mode: host, deploy: { mode: global } }
+  agent: { image: example/agent, network_mode: host, deploy: { mode: global }, x-nestor: { public: true } }
   batch: { image: example/batch, scale: 2, restart: 'on-failure:2' }
   debug: { image: example/debug, profiles: [debug] }
 networks:
-  front: { name: public, labels: { zone: dmz }, driver: macvlan }
+  front: { name: public, labels: { zone: dmz }, driver: bridge, driver_opts: { com.docker.network.driver.mtu: '1400' } }
   back: { internal: true, attachable: true }
   outside: { external: { name: proxy } }
 volumes:
   data: { name: shop-data, labels: { backup: daily } }
   old: { external: { name: older } }
   exported: { driver_opts: { type: nfs, o: addr=192.0.2.3, device: ':/export' } }
-  plugged: { driver: plugin }
+  plain: { driver: local }
 configs:
   page: { content: Hello, name: front-page, labels: { kind: page } }
   from-file: { file: shared/variables.txt }
