@@ -102,10 +102,9 @@ it.each([undefined, 'ci', 'dev'])(
   },
 );
 
-it('says that --kubeconfig overrides --name', async () => {
+it('refuses --name together with --kubeconfig', async () => {
   createClusters(['dev'], 'dev');
-  await selectedBy('user list --name dev --kubeconfig other');
-  expect(notes).toEqual(['Note: --kubeconfig selects the cluster, not --name.']);
+  await expect(selectedBy('user list --name dev --kubeconfig other')).rejects.toThrow('both select a cluster');
 });
 
 it('keeps the images and the store trio of the default directory reachable', async () => {

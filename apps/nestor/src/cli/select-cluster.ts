@@ -71,7 +71,8 @@ async function selectByFlags(command: Command, path: string): Promise<boolean> {
     command.error('error: --name and --data-dir both select a cluster; give only one of them');
   const isDirectoryGiven = isGiven('dataDir') || isGiven('name');
   if (name !== undefined && !isGiven('dataDir')) command.setOptionValue('dataDir', directoryOfName(name));
-  if (isGiven('name') && kubeconfig !== undefined) console.error('Note: --kubeconfig selects the cluster, not --name.');
+  if (isGiven('name') && kubeconfig !== undefined)
+    throw new UserError('--name and --kubeconfig both select a cluster; give only one of them');
   if (context === undefined || kubeconfig !== undefined) return isDirectoryGiven;
   if (isDirectoryGiven && !combinesContext.test(path))
     command.error('error: --context, --name and --data-dir each select a cluster; give only one of them');

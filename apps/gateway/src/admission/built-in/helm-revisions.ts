@@ -173,7 +173,7 @@ function readRollback(request: AdmissionRequest): { readonly number: number; rea
     throw refusal(request, `cannot read to which revision this helm rollback returns: ${errorMessage(error)}`);
   }
   const { info, apply_method: method } = isObject(release) ? release : {};
-  const description = isObject(info) ? String(info['description']) : '';
+  const description = isObject(info) && typeof info['description'] === 'string' ? info['description'] : '';
   return { number: Number(/^Rollback to (\d+)$/.exec(description)?.[1]), isServerSide: method === 'ssa' };
 }
 
