@@ -122,6 +122,20 @@ describe('the commands of docs/operate/deploy-from-ci.md', () => {
     expect(await compose('logs')).toContain('listening');
   });
 
+  it.each([
+    ['its Docker does not run', { DOCKER_HOST: 'unix:///run/stopped.sock' }, 'no image builder is available'],
+    ['a secret has become empty', { API_TOKEN: '' }, '--accept empty-value:api-token'],
+  ])('fails, and changes nothing, if %s', async (_, variables, cause) => {
+    const job = startJob(gitlab.deploy.script.join('\n'), {
+      ...secrets(2),
+      TMPDIR: lab.servers.directory,
+      ...variables,
+    });
+    expect([await job.exitCode, job.output]).toEqual([1, expect.stringContaining(cause)]);
+    expect(await compose('releases')).not.toMatch(/\n2 /);
+    await expectServed(1);
+  });
+
   it('returns from a release that fails, with the script for GitLab', async () => {
     addJob('busybox', 'false');
     await expectEnd(startOnGitLab(2), 1, { phase: 'Failed', returnedTo: 1 });
@@ -161,8 +175,10 @@ describe('the commands of docs/operate/deploy-from-ci.md', () => {
       await expectEnd(startOnGitLab(4), 0, { phase: 'Deployed' });
       await expectServed(4);
       writeFileSync(join(lab.servers.directory, 'ci'), Buffer.from(kubeconfigSecret, 'base64'));
-      await asCi('nestor compose -p shop rollback --context ci-2');
-      await expectServed(1);
+      const rollback = (flags: string) => asCi(`nestor compose -p shop rollback --context ci-2 ${flags}`);
+      await expect(rollback('--yes')).rejects.toThrow('--accept old-secret:DATABASE_PASSWORD');
+      expect(await rollback('--keep-secrets')).toContain('check is removed');
+      await expectServed(4);
     });
   });
 });

@@ -15,6 +15,15 @@ export interface Action {
   /** Whether the person first uploads another image under the same name. */
   readonly uploadsImage: boolean;
   readonly replaces: boolean;
+  /** Which of the person's two clones the command runs in. */
+  readonly directory: number;
+  /** Whether the person first gets the others' commits. Otherwise the clone may be stale. */
+  readonly pulls: boolean;
+  /** `stale`: the clone's `.env` stays as it is. `current`: it gets the newest password. `rotated`: it gets a new one. */
+  readonly password: 'stale' | 'current' | 'rotated';
+  readonly isBuilderDown: boolean;
+  /** For `rollback`: whether it has `--keep-secrets`. */
+  readonly keepsSecrets: boolean;
   /** For `rollback`: how many deployed releases to go back from the newest. Undefined: the command gets no number. */
   readonly stepsBack: number | undefined;
   /** Undefined if the command runs to its end. */
@@ -57,6 +66,11 @@ function drawAction(random: Random, version: string): Action {
     migrationSeconds: random.between(0, 4),
     uploadsImage: verb === 'up' && random.chance(0.4),
     replaces: random.chance(0.4),
+    directory: random.below(2),
+    pulls: random.chance(0.7),
+    password: random.one(['stale', 'stale', 'current', 'current', 'current', 'rotated', 'rotated'] as const),
+    isBuilderDown: random.chance(0.15),
+    keepsSecrets: random.chance(0.5),
     stepsBack: random.chance(0.5) ? random.between(0, 2) : undefined,
     interruption: random.chance(0.25) ? interruption : undefined,
   };

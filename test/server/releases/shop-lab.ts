@@ -78,6 +78,10 @@ export class ShopLab {
     return this.servers.sh(LAPTOP, `export KUBECONFIG=${this.file(user)}\n${command}`);
   }
 
+  startAs(user: string, script: string): HostCommand {
+    return this.servers.start(LAPTOP, `export KUBECONFIG=${this.file(user)}\n${script}`);
+  }
+
   /** Starts a command of `nestor compose`, with a file that has these services on its standard input. */
   start(user: string, command: string, services?: object): HostCommand {
     const path = join(this.projectOf(user), `${user}.yaml`);
@@ -86,7 +90,7 @@ export class ShopLab {
     const write = services === undefined ? '' : `cat >${path} <<'END'\n${content}\nEND\n`;
     const [verb, ...words] = command.split(' ');
     const line = `nestor compose ${source} ${verb} --context ${user} ${words.join(' ')}`;
-    return this.servers.start(LAPTOP, `${write}export KUBECONFIG=${this.file(user)}\nexec ${line}`);
+    return this.startAs(user, `${write}exec ${line}`);
   }
 
   /** Resolves with all output. Rejects with it if the command fails. */

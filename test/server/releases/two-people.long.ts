@@ -1,4 +1,4 @@
-/** @needs root nats busybox */
+/** @needs root nats busybox dockerd */
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Pod } from '#api';
 import { healthPorts } from '#cluster';
@@ -9,6 +9,7 @@ import { Random } from '#testing';
 import { eventually } from '../../tools/eventually';
 import { lengthFactor, seed } from '../../tools/run-settings';
 import { ServersLab, START_MS } from '../servers-lab';
+import { Clone } from './clone';
 import { type Action, drawRound, type Fault, PEOPLE, type Person, type Round } from './rounds';
 import { LAPTOP, type ListedRelease, ShopLab, withMigration } from './shop-lab';
 
@@ -20,14 +21,24 @@ function note(text: string): void {
   process.stderr.write(`seed ${seed}, ${new Date().toISOString().slice(11, 21)}: ${text}\n`);
 }
 
-/** db and web have the version in their variable. db waits for nothing, so a release that stops halfway leaves two versions. */
+/**
+ * db and web have the version in their variable. db waits for nothing, so a release that stops halfway leaves two versions.
+ * The migration's image is built, and it logs the version of its files and of its image.
+ */
 function servicesOf(version: string, flaw: Action['flaw'] = 'none', migrationSeconds = 0): object {
-  const script = `sleep ${migrationSeconds}; ${flaw === 'migration fails' ? 'exit 1' : 'true'}`;
-  const { db, migrate, web } = withMigration(`${version} $$HOSTNAME`, script);
-  const environment = { TEXT: version };
+  const { db, migrate, web } = withMigration(version);
+  const script = `busybox sleep ${migrationSeconds}; ${flaw === 'migration fails' ? 'exit 1' : 'true'}
+    echo ${version} $$(busybox cat /version) $$HOSTNAME >>/data/log`;
+  const environment = { TEXT: version, PASSWORD: '${PASSWORD}' };
   const command = flaw === 'crashes' ? ['sh', '-c', 'exit 1'] : web.command;
-  return { db: { ...db, environment }, migrate, web: { ...web, environment, command, deploy: { replicas: 2 } } };
+  return {
+    db: { ...db, environment },
+    migrate: { ...migrate, image: 'migrate', build: '.', command: ['busybox', 'sh', '-ec', script] },
+    web: { ...web, environment, command, deploy: { replicas: 2 } },
+  };
 }
+
+const isDeployed = ({ status }: ListedRelease): boolean => status === 'deployed';
 
 describe('two people who deploy one project at random, under faults', () => {
   let lab: ShopLab;
@@ -35,6 +46,15 @@ describe('two people who deploy one project at random, under faults', () => {
   const imageVersions = new Map<string, string>();
   /** The names of the Release objects, and the number of lines in the migrations' log, at the end of the last round. */
   const checked = { releases: new Set<string | undefined>(), migrations: 0 };
+  const clones = new Map<Person, Clone[]>();
+  let newestPassword = 'password-of-first';
+  const passwordsByVersion = new Map<string, string>();
+  /** The releases that have succeeded, by number. The cluster keeps only the last ten. */
+  const deployed = new Map<number, ListedRelease>();
+  /** The passwords that were deployed, in their order. */
+  const passwords: string[] = [];
+  /** The commands of this round that have exited with 0. */
+  let successes: { action: Action; output: string }[] = [];
 
   const list = async <T>(what: string): Promise<T[]> =>
     (JSON.parse(await lab.as('ann', `kubectl get ${what} -o json`)) as { items: T[] }).items;
@@ -46,23 +66,42 @@ describe('two people who deploy one project at random, under faults', () => {
     note(`app (${id}) is uploaded for ${version}`);
   }
 
-  function commandOf({ verb, replaces, stepsBack }: Action, releases: readonly ListedRelease[]): string {
+  function commandOf({ verb, replaces, stepsBack, keepsSecrets }: Action, releases: readonly ListedRelease[]): string {
     if (verb === 'cancel') return 'cancel';
     if (verb === 'run') return 'run --rm web true';
-    const deployed = releases.filter(({ status }) => status === 'deployed');
-    const target = verb === 'rollback' && stepsBack !== undefined ? deployed.at(-1 - stepsBack) : undefined;
-    return [verb, target?.number, replaces && '--replace'].filter(Boolean).join(' ');
+    const flags = ['--yes', ...(replaces ? ['--replace'] : [])];
+    if (verb === 'up') {
+      // The uploaded image has no flaw, so the people do not mind its return after one of the known rollbacks.
+      const rollbacks = [...deployed.values()].filter(({ command }) => command.startsWith('rollback'));
+      return ['up', ...flags, ...rollbacks.map(({ number }) => `--accept undo-rollback:${number}`)].join(' ');
+    }
+    const target = stepsBack === undefined ? undefined : releases.filter(isDeployed).at(-1 - stepsBack);
+    return ['rollback', target?.number, ...flags, keepsSecrets && '--keep-secrets'].filter(Boolean).join(' ');
+  }
+
+  async function edit(
+    clone: Clone,
+    action: Pick<Action, 'version' | 'pulls' | 'password'> & Partial<Action>,
+  ): Promise<void> {
+    const { version, password } = action;
+    if (action.pulls) await clone.pull();
+    if (password === 'rotated') newestPassword = `password-of-${version}`;
+    if (password !== 'stale') clone.password = newestPassword;
+    passwordsByVersion.set(version, clone.password);
+    await clone.commit(version, servicesOf(version, action.flaw, action.migrationSeconds));
   }
 
   async function act(person: Person, action: Action, releases: readonly ListedRelease[]): Promise<void> {
-    const { verb, version, flaw, interruption } = action;
+    const { verb, version, flaw, interruption, directory, pulls, isBuilderDown } = action;
+    const clone = clones.get(person)![directory]!;
     await wait(action.delayMs);
     if (action.uploadsImage) await upload(version);
     const hasFile = verb === 'up' || verb === 'run';
-    if (hasFile) await lab.commit(person, version);
+    if (hasFile) await edit(clone, action);
     const words = commandOf(action, releases);
-    note(`${person}: ${words}${hasFile ? ` (version ${version}, flaw: ${flaw})` : ''}`);
-    const command = lab.start(person, words, hasFile ? servicesOf(version, flaw, action.migrationSeconds) : undefined);
+    const details = JSON.stringify({ version, flaw, directory, pulls, password: clone.password, isBuilderDown });
+    note(`${person}: ${words} ${hasFile ? details : ''}`);
+    const command = clone.start(words, action);
     if (interruption !== undefined) {
       await wait(interruption.afterMs);
       note(`${person}: ${interruption.signal}, unless the command has ended`);
@@ -71,6 +110,7 @@ describe('two people who deploy one project at random, under faults', () => {
     const code = await command.exitCode;
     note(`${person}: ${words} has ended with ${code}\n${command.output.trimEnd().replaceAll(/^/gm, '    ')}`);
     if (flaw !== 'none') expect(code).not.toBe(0);
+    if (code === 0) successes.push({ action, output: command.output });
   }
 
   /** Waits until they run again after an earlier kill. At first, the store and the gateway share their process. */
@@ -148,16 +188,60 @@ describe('two people who deploy one project at random, under faults', () => {
     const versions = completed.map((line) => line.split(' ')[0]);
     const count = (all: readonly unknown[], version: unknown): number => all.filter((one) => one === version).length;
     expect(versions.filter((version) => count(versions, version) > count(allowed, version))).toEqual([]);
-    const deployed = started.filter(({ spec, status }) => spec.command === 'up' && status?.phase === 'Deployed');
-    expect(versions).toEqual(expect.arrayContaining(deployed.map(({ spec }) => spec.git?.subject)));
+    const succeeded = started.filter(({ spec, status }) => spec.command === 'up' && status?.phase === 'Deployed');
+    expect(versions).toEqual(expect.arrayContaining(succeeded.map(({ spec }) => spec.git?.subject)));
+    // No migration has run with the image of another version.
+    expect(completed.map((line) => line.split(' ')[1])).toEqual(versions);
     checked.migrations = log.length;
     checked.releases = new Set(objects.map(({ metadata }) => metadata?.name));
+  }
+
+  /** Each `up` has the commit that was deployed before it, and no password returns. Nobody has accepted either risk. */
+  async function expectNothingUndone(): Promise<void> {
+    const added = (await lab.listReleases()).filter((one) => isDeployed(one) && !deployed.has(one.number!));
+    for (const release of added) {
+      const { number, command, commit, subject } = release;
+      const previous = [...deployed.values()].at(-1);
+      deployed.set(number!, release);
+      if (command !== 'up') continue;
+      passwords.push(passwordsByVersion.get(subject!)!);
+      const hasPrevious = !previous || (await clones.get('ann')![0]!.isAncestor(previous.commit!, commit!));
+      expect({ number, hasPrevious }).toEqual({ number, hasPrevious: true });
+    }
+    passwords.push((await lab.compose('ann', "exec -T db sh -c 'echo $PASSWORD'")).trim());
+    const changes = passwords.filter((password, index) => password !== passwords[index - 1]);
+    expect(changes).toEqual([...new Set(changes)]);
+  }
+
+  /** The other checks show that a release in the list has run the version that the list names. */
+  function expectSuccessesDeployedWhatTheyWereGiven(): void {
+    const subjects = [...deployed.values()].filter(({ command }) => command === 'up').map(({ subject }) => subject);
+    for (const { action, output } of successes) {
+      const findRelease = (pattern: RegExp) => deployed.get(Number(pattern.exec(output)?.[1]));
+      if (action.verb === 'up') expect(subjects).toContain(action.version);
+      const result = findRelease(/Release (\d+) deployed/);
+      const target = findRelease(/Rollback of shop to release (\d+)/);
+      if (result && target) expect([result.subject, result.images]).toEqual([target.subject, target.images]);
+    }
+    successes = [];
   }
 
   async function expectConsistentAtRest(round?: Round): Promise<void> {
     const objects = await waitForRest();
     await expectOnlyCurrentReleaseRuns(objects);
     await expectNoMigrationRepeated(objects, round);
+    await expectNothingUndone();
+    expectSuccessesDeployedWhatTheyWereGiven();
+  }
+
+  /** A clone that is up to date meets no risk and no note. */
+  async function deployAlone(version: string): Promise<void> {
+    const clone = clones.get('ann')![0]!;
+    await upload(version);
+    await edit(clone, { version, pulls: true, password: 'rotated' });
+    const command = clone.start('up');
+    expect([await command.exitCode, command.output]).toEqual([0, expect.not.stringContaining('Note:')]);
+    await expectConsistentAtRest();
   }
 
   async function describeCluster(): Promise<string> {
@@ -172,25 +256,32 @@ describe('two people who deploy one project at random, under faults', () => {
   beforeAll(async () => {
     lab = await ShopLab.create();
     await lab.installGit();
+    await lab.servers.startDocker(LAPTOP);
+    for (const person of PEOPLE) {
+      const own = [
+        await Clone.create(lab, person, `${person}-first`),
+        await Clone.create(lab, person, `${person}-second`),
+      ];
+      for (const clone of own) clone.password = newestPassword;
+      clones.set(person, own);
+    }
   }, START_MS);
   afterAll(() => lab?.servers.destroy(), START_MS);
 
   it(
-    'leave only the current release running after each round, and repeat no migration',
+    'get what each successful command was given, repeat no migration, and undo nothing unasked',
     async () => {
       const random = new Random(seed);
       try {
         // With a release to return to, the domain must respond after every round.
-        await upload(FIRST_VERSION);
-        await lab.commit('ann', FIRST_VERSION);
-        await lab.compose('ann', 'up', servicesOf(FIRST_VERSION));
-        await expectConsistentAtRest();
+        await deployAlone(FIRST_VERSION);
         for (let number = 1; number <= ROUNDS; number++) {
           note(`round ${number}`);
           const round = drawRound(random, number);
           await play(round);
           await expectConsistentAtRest(round);
         }
+        await deployAlone('last');
       } catch (error) {
         const cluster = await describeCluster().catch(errorMessage);
         note(`the cluster after the failure:\n${cluster}\n${lab.servers.logs()}`);
