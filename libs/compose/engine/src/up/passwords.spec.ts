@@ -33,8 +33,12 @@ describe.each(['sesame', 'open"se"same', 'open\\sesame', 'open$$sesame', 'open$(
     it('moves with a health check that a shell runs', () => {
       expect(deploy(variable, { healthcheck: { test: 'ping -a ${PASSWORD}' } })).toMatchObject({
         risks: [],
-        container: { readinessProbe: { exec: { command: ['/bin/sh', '-c', 'eval "$NESTOR_SECRET_HEALTHCHECK"'] } } },
-        variables: { NESTOR_SECRET_HEALTHCHECK: [`ping -a ${password}`] },
+        container: {
+          readinessProbe: {
+            exec: { command: ['/bin/sh', '-c', 'eval "${1}${NESTOR_PASSWORD}${2}"', 'sh', 'ping -a ', ''] },
+          },
+        },
+        variables: { NESTOR_PASSWORD: [password] },
       });
     });
 

@@ -10,7 +10,6 @@ import { isSecretVariable } from '../state/variables';
 const SHORTEST_PASSWORD = 6;
 /** Fields that hold the names of objects and images. The password `postgres` is in them by chance. */
 const namingField = /^(name|namespace|image|(secret|claim|service)Name|compose\.nestor\.dev\/(project|service))$/;
-const healthCheckVariable = 'NESTOR_SECRET_HEALTHCHECK';
 
 /** By name, the values of the interpolated variables that are passwords or keys. The longest comes first, because it may contain another. */
 export type Passwords = ReadonlyMap<string, string>;
@@ -31,20 +30,28 @@ export function movePasswordsToVariables(container: Container, passwords: Passwo
   const names = new Map([...passwords].map(([name, value]) => [value, `NESTOR_${name}`]));
   if (names.size === 0) return;
   const anyPassword = new RegExp(`(${[...names.keys()].map((value) => RegExp.escape(value)).join('|')})`);
+  /** Cuts a word at its passwords. The texts between them have the even indexes, and the names of their variables the odd ones. */
+  const split = (word: string): string[] =>
+    unescapeDollars(word)
+      .split(anyPassword)
+      .map((part, index) => {
+        if (index % 2 === 0) return escapeDollars(part);
+        added.set(names.get(part)!, escapeDollars(part));
+        return names.get(part)!;
+      });
   const withReferences = (word: string): string => {
-    const parts = unescapeDollars(word).split(anyPassword);
-    if (parts.length === 1) return word;
-    for (const part of parts.filter((one) => names.has(one))) added.set(names.get(part)!, escapeDollars(part));
-    return parts.map((part) => (names.has(part) ? `$(${names.get(part)})` : escapeDollars(part))).join('');
+    const parts = split(word);
+    return parts.length === 1 ? word : parts.map((part, index) => (index % 2 === 0 ? part : `$(${part})`)).join('');
   };
   container.command &&= container.command.map(withReferences);
   container.args &&= container.args.map(withReferences);
   for (const exec of [container.readinessProbe?.exec, container.startupProbe?.exec]) {
     const [shell, flag, script = '', ...rest] = exec?.command ?? [];
-    if (exec === undefined || shell !== '/bin/sh' || flag !== '-c' || !anyPassword.test(unescapeDollars(script)))
-      continue;
-    added.set(healthCheckVariable, script);
-    exec.command = [shell, flag, `eval "$${healthCheckVariable}"`, ...rest];
+    const parts = shell === '/bin/sh' && flag === '-c' && rest.length === 0 ? split(script) : [];
+    if (exec === undefined || parts.length <= 1) continue;
+    // The shell joins the script from its arguments and the variables, so the quotes around a password work as before.
+    const joined = parts.map((part, index) => `\${${index % 2 === 0 ? index / 2 + 1 : part}}`).join('');
+    exec.command = ['/bin/sh', '-c', `eval "${joined}"`, 'sh', ...parts.filter((_, index) => index % 2 === 0)];
   }
   if (added.size > 0)
     container.env = [...(container.env ?? []), ...[...added].map(([name, value]) => ({ name, value }))];
