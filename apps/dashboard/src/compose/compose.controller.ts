@@ -53,7 +53,9 @@ export class ComposeController {
     const reporter = createReporter(send);
     const objects = new ProjectObjects(client, clock, target.project, target.namespace);
     const source = { cwd: '/', env: {}, projectName: target.project, note: reporter.note };
-    const prompt = { offer: (planDigest: string) => send({ planDigest }) };
+    const prompt = {
+      offer: (planDigest: string, _question: unknown, risks: Progress['risks']) => send({ planDigest, risks }),
+    };
     const session = { cluster: { client, access }, objects, reporter, source, prompt };
     void reply.type('application/x-ndjson').send(lines);
     keepAlive.start();
