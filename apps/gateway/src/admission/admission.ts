@@ -1,6 +1,6 @@
 import { type ApiError, type DeepReadonly, forbidden } from '#machinery';
 import { type Admission, type AdmissionRequest } from '../storage/registry/admission-request';
-import { type TransactionPart } from '../storage/object-storage';
+import { joinParts, type TransactionPart } from '../storage/object-storage';
 
 export { type AdmissionRequest } from '../storage/registry/admission-request';
 
@@ -41,15 +41,13 @@ export class AdmissionChain implements Admission {
   private readonly mutating: readonly AdmissionPlugin[];
   private readonly validating: readonly AdmissionPlugin[];
   private readonly connecting: readonly AdmissionPlugin[];
-  private readonly reserving: AdmissionPlugin | undefined;
+  private readonly reserving: readonly AdmissionPlugin[];
 
   constructor(plugins: readonly AdmissionPlugin[]) {
     this.mutating = plugins.filter((plugin) => plugin.mutate !== undefined);
     this.validating = plugins.filter((plugin) => plugin.validate !== undefined);
     this.connecting = plugins.filter((plugin) => plugin.connect !== undefined);
-    const [reserving, ...others] = plugins.filter((plugin) => plugin.reserve !== undefined);
-    if (others.length > 0) throw new TypeError('only one admission plugin can reserve');
-    this.reserving = reserving;
+    this.reserving = plugins.filter((plugin) => plugin.reserve !== undefined);
   }
 
   async mutate(request: AdmissionRequest): Promise<void> {
@@ -72,6 +70,13 @@ export class AdmissionChain implements Admission {
 
   /** What the plugins write together with an admitted object. The caller must call `settled` of the result. */
   async reserve(request: AdmissionRequest): Promise<TransactionPart | undefined> {
-    return this.reserving?.reserve?.(request);
+    let part: TransactionPart | undefined;
+    try {
+      for (const plugin of this.reserving) part = joinParts(part, await plugin.reserve?.(request));
+    } catch (error) {
+      part?.settled?.(undefined);
+      throw error;
+    }
+    return part;
   }
 }

@@ -147,7 +147,7 @@ export class AdmissionPlugins extends AdmissionChain {
       // After the webhooks, which may add containers.
       ...(config.uploads === undefined ? [] : [uploadedImageAdmission(table, reader)]),
       // After the webhooks, so that none can change the author.
-      ...(config.servesReleases ? [releaseAdmission(clock)] : []),
+      ...(config.servesReleases ? [releaseAdmission(clock, reader)] : []),
       resourceQuotaAdmission(
         quotaSource,
         () => ({ nowMs: clock.now(), extendedResourceOf }),

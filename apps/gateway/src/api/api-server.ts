@@ -51,9 +51,9 @@ export class ApiServer {
     this.authorize(attributesOf(request.user, info, request.query), request.audit);
     const remote = this.aggregator.handle(request);
     if (remote !== undefined) return remote;
-    if (!info.isResourceRequest) return this.paths.handle(request);
+    if (!info.isResourceRequest) return this.releases?.announce(info) ?? this.paths.handle(request);
     let resource = this.table.find(info.group, info.version, info.resource);
-    if (resource === undefined && this.releases?.needsDefinition(info)) {
+    if (resource === undefined && this.releases?.needsDefinition(info, request.query)) {
       await this.releases.install();
       resource = this.table.find(info.group, info.version, info.resource);
     }

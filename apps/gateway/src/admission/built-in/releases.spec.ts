@@ -14,7 +14,9 @@ function update(object: object) {
   const resource = { definition: resources.deployments, groupResource: { group: 'apps', resource: 'deployments' } };
   const old = deployment({ ...written, ...facts }, ['/data']);
   const request = { operation: 'UPDATE', resource, name: 'db', subresource: '', object, old };
-  return releaseAdmission(systemClock).validate!(request as never);
+  return releaseAdmission(systemClock, { list: () => Promise.reject(new Error('an update lists nothing')) }).validate!(
+    request as never,
+  );
 }
 
 it("refuses the update of version 0.3.0 that would take the volume for an image's VOLUME from a service", () => {

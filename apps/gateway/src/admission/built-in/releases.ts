@@ -2,13 +2,17 @@ import { posix } from 'node:path';
 import { type Deployment } from '#api';
 import { isFinished, type Release, releases, workloadAnnotations } from '#compose/releases';
 import { type Clock, type DeepReadonly, isObject, isStringList, jsonEquals, tryParseJson } from '#machinery';
-import { cachedObjects } from '../../extensions/uploads/image-users';
+import { prefixEnd } from '../../core/cache/keys';
+import { parseListOptions } from '../../core/request/options';
+import { type TransactionPart } from '../../storage/object-storage';
+import { type Reader } from '../../storage/registry/reader';
 import { type AdmissionPlugin, type AdmissionRequest, refusal } from '../admission';
 
 const MAX_UNFINISHED_IN_NAMESPACE = 20;
+const latest = parseListOptions(new URLSearchParams(), false);
 
 /** Records who created a Release, and keeps its spec as that user wrote it. The controller writes with the author's rights (ADR 68). */
-export function releaseAdmission(clock: Clock): AdmissionPlugin {
+export function releaseAdmission(clock: Clock, reader: Pick<Reader, 'list'>): AdmissionPlugin {
   const isRelease = ({ resource: { definition } }: AdmissionRequest): boolean =>
     definition.group === releases.group && definition.plural === releases.plural;
   return {
@@ -28,12 +32,14 @@ export function releaseAdmission(clock: Clock): AdmissionPlugin {
       if (request.object === undefined || !isRelease(request)) return;
       const { spec } = request.object as Release;
       const old = request.old as DeepReadonly<Release> | undefined;
-      if (old === undefined) return checkRoom(request);
+      if (old === undefined) return;
       const isSameApartFromCancel = jsonEquals({ ...spec, cancel: null }, { ...old.spec, cancel: null });
       const keepsCancel = old.spec.cancel === undefined || spec.cancel !== undefined;
       if (!isSameApartFromCancel || !keepsCancel)
         throw refusal(request, 'the spec of a release cannot change, except that cancel can be set');
     },
+    reserve: async (request) =>
+      request.operation === 'CREATE' && isRelease(request) ? reserveRoom(request, reader) : undefined,
   };
 }
 
@@ -65,11 +71,17 @@ function listMountPaths(workload: DeepReadonly<Deployment> | undefined): string[
   return containers.flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ mountPath }) => mountPath));
 }
 
-function checkRoom(request: AdmissionRequest): void {
-  const unfinished = cachedObjects<Release>(request.resource, request.namespace).filter((one) => !isFinished(one));
+/** The count is part of the transaction: it fails, and is repeated, if any gateway has created a Release in the namespace since. */
+async function reserveRoom(request: AdmissionRequest, reader: Pick<Reader, 'list'>): Promise<TransactionPart> {
+  const { resource, namespace } = request;
+  const { items, metadata } = await reader.list(resource, namespace, latest);
+  const unfinished = items.filter(({ object }) => !isFinished(object as DeepReadonly<Release>));
   if (unfinished.length >= MAX_UNFINISHED_IN_NAMESPACE)
     throw refusal(
       request,
       `the namespace has ${unfinished.length} releases that have not finished; wait, or cancel some`,
     );
+  const key = resource.keyPrefix(namespace);
+  const operand = Number(metadata.resourceVersion) + 1;
+  return { compare: [{ key, rangeEnd: prefixEnd(key), target: 'create', result: 'less', operand }], success: [] };
 }

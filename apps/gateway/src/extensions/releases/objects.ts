@@ -1,4 +1,4 @@
-import { ageColumn, buildCrd, type ClusterRole, openObject, rbac as rules } from '#api';
+import { ageColumn, buildCrd, type ClusterRole, type JSONSchemaProps, openObject, rbac as rules } from '#api';
 import { releases } from '#compose/releases';
 import { uploadedImages } from '#images/pins';
 import { serversApi } from '#servers-api';
@@ -9,14 +9,17 @@ const target = { apiGroups: [releases.group], resources: [releases.plural] };
 
 const manage = 'create delete get list patch update';
 
-/** What `nestor compose up`, `rollback`, `cancel`, `releases`, `ps` and `logs` need, and the controller that acts for their user. */
+/** What `nestor compose up`, `rollback`, `down`, `cancel`, `releases`, `ps` and `logs` need, and the controller that acts for their user. */
 const deployRole: ClusterRole = {
   metadata: { name: userNames.deployRole },
   rules: [
-    rules.rule('create delete get list patch', releases.group, releases.plural),
+    rules.rule('create delete get list patch watch', releases.group, releases.plural),
     rules.rule(manage, 'core', 'configmaps persistentvolumeclaims pods secrets services'),
     rules.rule(manage, 'apps', 'daemonsets deployments'),
     rules.rule(manage, 'batch', 'cronjobs jobs'),
+    rules.rule('watch', 'core', 'pods'),
+    rules.rule('watch', 'apps', 'daemonsets deployments'),
+    rules.rule('watch', 'batch', 'jobs'),
     rules.rule(manage, 'networking.k8s.io', 'ingresses networkpolicies'),
     rules.rule('create delete get list', 'snapshot.storage.k8s.io', 'volumesnapshots'),
     rules.rule('create', uploadedImages.group, 'uploads'),
@@ -44,22 +47,53 @@ export const releaseRoles: readonly ClusterRole[] = [
 ];
 
 const text = (maxLength: number) => ({ type: 'string', maxLength });
-const git = openObject({ commit: text(64), subject: text(200), isDirty: { type: 'boolean' } }, 'commit', 'subject');
-const spec = openObject(
+const list = (items: JSONSchemaProps, maxItems: number) => ({ type: 'array', items, maxItems });
+const boolean = { type: 'boolean' };
+const time = { type: 'string', format: 'date-time' };
+const names = list(text(253), 1000);
+
+const git = openObject({ commit: text(64), subject: text(200), isDirty: boolean, time: text(64) }, 'commit', 'subject');
+const claim = openObject({ name: text(253), uid: text(64) }, 'name', 'uid');
+const down = openObject(
   {
-    project: { ...text(253), minLength: 1 },
-    command: text(4096),
-    contentDigest: text(64),
-    fingerprint: text(64),
-    images: text(65_536),
-    git,
-    replaces: { type: 'boolean' },
-    cancel: { type: 'string', enum: ['return', 'keep', 'down'] },
+    named: names,
+    project: openObject({ declared: names, selected: names }, 'declared', 'selected'),
+    files: list(text(4096), 100),
+    paths: list(text(4096), 100),
+    removesOrphans: boolean,
+    claims: list(claim, 1000),
+    timeout: { type: 'integer', minimum: 0 },
   },
-  'project',
-  'command',
-  'contentDigest',
+  'named',
+  'removesOrphans',
+  'claims',
 );
+const author = openObject({
+  username: { type: 'string' },
+  uid: { type: 'string' },
+  groups: { type: 'array', items: { type: 'string' } },
+});
+const spec = {
+  ...openObject(
+    {
+      // The dashboard knows a project only by its label, which can have dots.
+      project: { ...text(253), pattern: '^[a-z0-9][a-z0-9_.-]*$' },
+      command: { ...text(4096), minLength: 1 },
+      contentDigest: { type: 'string', pattern: '^[0-9a-f]{64}$' },
+      down,
+      fingerprint: text(64),
+      images: text(65_536),
+      git,
+      replaces: boolean,
+      cancel: { type: 'string', enum: ['return', 'keep', 'down'] },
+      author,
+      submittedAt: time,
+    },
+    'project',
+    'command',
+  ),
+  oneOf: [{ required: ['contentDigest'] }, { required: ['down'] }],
+};
 
 export const releaseDefinition = buildCrd(releases, openObject({ spec, status: openObject({}) }, 'spec'), [
   ['Project', 'string', '.spec.project'],

@@ -1,10 +1,11 @@
 import { Inject, Injectable, Optional } from '@nestjs/common';
-import { resources } from '#api';
+import { groupVersionPath, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { isFinished, type Release, releaseControllerName, releases } from '#compose/releases';
 import { type UserInfo } from '#kinds';
 import { type Clock, forbidden, ignoring, isObject, pollUntil, serviceUnavailable } from '#machinery';
 import { type ApiRequest } from '../../core/request/api-request';
+import { type ApiResult, jsonResult } from '../../core/request/api-result';
 import { type RequestInfo } from '../../core/request/request-info';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { CLIENT, CLOCK, SERVERS } from '../../core/tokens';
@@ -13,6 +14,7 @@ import type { ServersHandler } from '../servers/servers-handler';
 import { releaseDefinition } from './objects';
 
 const controllerUser = `system:serviceaccount:kube-system:${releaseControllerName}`;
+const discoveryPath = groupVersionPath(releases.group, releases.version);
 const groupResource = { group: releases.group, resource: releases.plural };
 
 /** Installs the Release resource when it is first needed, and lets the release controller act for the author of a Release. */
@@ -28,14 +30,24 @@ export class ReleaseApi {
     @Optional() @Inject(SERVERS) private readonly servers?: ServersHandler,
   ) {}
 
-  /** Whether the request creates a Release. A cluster that never gets one does not load the code for custom resources. */
-  needsDefinition({ verb, group, resource }: RequestInfo): boolean {
-    return verb === 'create' && group === releases.group && resource === releases.plural;
+  /**
+   * Answers the discovery of the Releases' group version until the CRD does. So each user can tell, without a write, that this cluster
+   * takes Releases. Undefined for other requests.
+   */
+  announce({ verb, path }: RequestInfo): ApiResult | undefined {
+    if (verb !== 'get' || path !== discoveryPath || this.findServed() !== undefined) return undefined;
+    const groupVersion = `${releases.group}/${releases.version}`;
+    return jsonResult(200, { kind: 'APIResourceList', apiVersion: 'v1', groupVersion, resources: [] });
+  }
+
+  /** Whether the request stores a Release. A cluster that never gets one does not load the code for custom resources. */
+  needsDefinition({ verb, group, resource }: RequestInfo, query: URLSearchParams): boolean {
+    return verb === 'create' && group === releases.group && resource === releases.plural && !query.has('dryRun');
   }
 
   /**
-   * Creates the CRD, unless a server may still run an earlier version. That server's gateway would accept any author, and its
-   * controllers would carry out no release.
+   * Creates the CRD.
+   * @throws Forbidden if a server may still run an earlier version, whose gateway would accept any author
    */
   install(): Promise<void> {
     this.installing ??= this.createDefinition().finally(() => (this.installing = undefined));
@@ -78,7 +90,12 @@ export class ReleaseApi {
   }
 
   private async createDefinition(): Promise<void> {
-    if ((await this.servers?.haveAllOwnVersion()) === false) return;
+    if ((await this.servers?.haveAllOwnVersion()) === false)
+      throw forbidden(
+        groupResource,
+        '',
+        'the servers take their first release only when all of them respond and run one version; see nestor status',
+      );
     await ignoring(this.client.create(resources.customResourceDefinitions, releaseDefinition), 'AlreadyExists');
     if (!(await pollUntil(this.clock, { timeoutMs: 10_000, intervalMs: 50 }, () => this.findServed())))
       throw serviceUnavailable(`the CRD ${releaseDefinition.metadata?.name} is not established`);

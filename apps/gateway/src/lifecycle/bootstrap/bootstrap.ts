@@ -2,6 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import {
   type ClusterRole,
   type ClusterRoleBinding,
+  type CustomResourceDefinition,
   type DeclaredRole,
   type RbacSubject,
   type ResourceDefinition,
@@ -21,14 +22,14 @@ import {
   joinRoles,
   resources,
 } from '#api';
-import { type DeepReadonly, ignoring, type KubernetesObject, decodeValue, hasReason } from '#machinery';
+import { type DeepReadonly, ignoring, type KubernetesObject, decodeValue, hasReason, jsonEquals } from '#machinery';
 import { type Logger } from '#telemetry';
 import { covers } from '../../auth/authz/rules';
 import { systemContext } from '../../core/request/write-context';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { LOGGER } from '../../core/tokens';
 import { serversRoles } from '../../extensions/servers/roles';
-import { releaseRoles } from '../../extensions/releases/objects';
+import { releaseDefinition, releaseRoles } from '../../extensions/releases/objects';
 import { uploadRoleBindings, uploadRoles } from '../../extensions/uploads/objects';
 import { Writer } from '../../storage/registry/writer';
 
@@ -72,8 +73,12 @@ export class Bootstrap {
     await this.ensureAll(resources.clusterRoleBindings, uploadRoleBindings, reconcileBinding);
   }
 
-  ensureReleaseRoles(): Promise<void> {
-    return this.ensureAll(resources.clusterRoles, releaseRoles, reconcileRole);
+  /** Creates the roles for Releases. Their CRD comes with the first Release, and only gets this version's schema here. */
+  async ensureReleaseObjects(): Promise<void> {
+    await this.ensureAll(resources.clusterRoles, releaseRoles, reconcileRole);
+    const definitions = this.table.require(resources.customResourceDefinitions);
+    if (definitions.cache.get(definitions.key('', releaseDefinition.metadata?.name ?? '')) !== undefined)
+      await this.ensure(resources.customResourceDefinitions, releaseDefinition, reconcileVersions);
   }
 
   /** Creates the default namespaces. */
@@ -153,6 +158,16 @@ function reconcileRole<T extends ClusterRole | Role>(existing: DeepReadonly<T>, 
   const copy = structuredClone(existing) as T;
   copy.rules = [...(copy.rules ?? []), ...missing];
   if (metadata !== undefined) copy.metadata = { ...copy.metadata, ...metadata };
+  return copy;
+}
+
+function reconcileVersions(
+  existing: DeepReadonly<CustomResourceDefinition>,
+  { spec: { versions } }: CustomResourceDefinition,
+): CustomResourceDefinition | undefined {
+  if (jsonEquals(existing.spec.versions, versions)) return undefined;
+  const copy = structuredClone(existing) as CustomResourceDefinition;
+  copy.spec.versions = structuredClone(versions);
   return copy;
 }
 

@@ -43,7 +43,7 @@ export class DefaultObjectsService implements OnModuleInit, OnApplicationBootstr
       if (isWritten) return;
       await Promise.all([bootstrap.run(this.config.roles), ensureLocalApiServices(bootstrap, table)]);
       if (this.config.uploads !== undefined) await bootstrap.ensureServerRoles();
-      if (this.config.servesReleases) await bootstrap.ensureReleaseRoles();
+      if (this.config.servesReleases) await bootstrap.ensureReleaseObjects();
       isWritten = true;
     };
     // A new cluster is of no use without them.
