@@ -5,6 +5,7 @@ export {
   type ObjectClient,
   type ObjectList,
   type RawCall,
+  type WatchSelection,
 } from './src/object-client';
 export { type RenewedBusIdentity, obtainBusIdentity } from './src/bus-credentials';
 export { type KnownServers } from './src/known-servers';

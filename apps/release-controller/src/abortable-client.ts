@@ -1,6 +1,6 @@
 import { type ObjectClient } from '#client';
 
-/** Refuses new requests once the signal has aborted. The engine polls while it waits, so this also ends its waits. */
+/** Refuses new requests once the signal has aborted. The signal also ends the watches, so a waiting engine reads, and is refused. */
 export class AbortableClient {
   readonly client: ObjectClient;
   private readonly pending = new Set<Promise<unknown>>();
@@ -8,6 +8,7 @@ export class AbortableClient {
 
   constructor(
     inner: ObjectClient,
+    watch: NonNullable<ObjectClient['watch']>,
     private readonly signal: AbortSignal,
   ) {
     this.client = {
@@ -20,6 +21,8 @@ export class AbortableClient {
       deleteCollection: (...call) => this.track(() => inner.deleteCollection(...call)),
       createSubresource: (...call) => this.track(() => inner.createSubresource(...call)),
       raw: (call) => this.track(() => inner.raw(call)),
+      watch: (resource, selection, onChange, own) =>
+        watch(resource, selection, onChange, AbortSignal.any([own, signal])),
     };
   }
 

@@ -2,11 +2,19 @@ import { Injectable } from '@nestjs/common';
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { isFinished, type Release, type ReleasePhase, releases, type ReleaseStatus } from '#compose/releases';
-import { InjectClient, InjectClock, InjectConfig, InjectLogger } from '#controller';
+import {
+  type ControllerDependencies,
+  InjectClient,
+  InjectClock,
+  InjectConfig,
+  InjectDependencies,
+  InjectLogger,
+} from '#controller';
 import { type Clock, formatTime, ignoring, objectKey, type Stored } from '#machinery';
 import { type Logger } from '#telemetry';
 import { AbortableClient } from './abortable-client';
 import { type ReleaseControllerConfig } from './config';
+import { watchByInformers } from './informer-watch';
 
 const RETRY_MS = 1000;
 
@@ -30,6 +38,7 @@ export class ReleaseRunner {
     @InjectConfig() private readonly config: ReleaseControllerConfig,
     @InjectClock() private readonly clock: Clock,
     @InjectLogger() private readonly logger: Logger,
+    @InjectDependencies() private readonly dependencies: Pick<ControllerDependencies, 'informers'>,
   ) {}
 
   listRunning(namespace: string): Set<string> {
@@ -84,7 +93,8 @@ export class ReleaseRunner {
     if (release === undefined) return;
     // Loaded on first use, so that a cluster without releases does not keep the engine in memory.
     const { continueRelease } = await import('#compose/engine');
-    const author = new AbortableClient(this.clientForAuthorOf(release), signal);
+    const watch = watchByInformers(this.dependencies.informers);
+    const author = new AbortableClient(this.clientForAuthorOf(release), watch, signal);
     try {
       await continueRelease(release, {
         client: author.client,

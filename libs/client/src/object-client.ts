@@ -31,6 +31,12 @@ export interface ObjectList<T> {
   readonly items: readonly T[];
 }
 
+export interface WatchSelection {
+  readonly namespace: string;
+  readonly name?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
 export interface WriteOptions {
   readonly fieldManager?: string;
   readonly dryRun?: boolean;
@@ -104,6 +110,17 @@ export interface ObjectClient {
    * Sends any request by path, like kubectl's `--raw`. For discovery, and for kinds that are known only at run time.
    */
   raw(call: RawCall): Promise<DeepReadonly<JsonValue>>;
+  /**
+   * For callers that wait for a state, and read it themselves. Calls `onChange` when the watch has begun, and after each change of a
+   * selected object. It has no deadline, and resolves when the signal aborts, the API ends the watch, or the connection is lost.
+   * Rejects with `ApiError` if the API refuses the watch. Absent if the transport cannot watch.
+   */
+  readonly watch?: (
+    resource: Resource<KubernetesObject>,
+    selection: WatchSelection,
+    onChange: () => void,
+    signal: AbortSignal,
+  ) => Promise<void>;
 }
 
 export interface RawCall {

@@ -1,5 +1,6 @@
 import { type Resource, formatGroupVersion } from '#api';
 import { ApiError, type DeepReadonly, type KubernetesObject, controllerOf, hasReason, objectKey } from '#machinery';
+import { type Connection } from './connection';
 import { type Fence } from './fence';
 import { expandGenerateName } from './generate-name';
 import {
@@ -37,7 +38,10 @@ export interface TransportClientOptions extends RetryOptions {
 }
 
 /** Implements `ObjectClient` on top of a transport. */
-export function createTransportClient(transport: Transport, options: TransportClientOptions): ClosableObjectClient {
+export function createTransportClient(
+  transport: Transport | Connection,
+  options: TransportClientOptions,
+): ClosableObjectClient {
   const attempt = (call: RawCall, repeatable: Repeatable): Promise<unknown> => {
     const fence = call.method === 'GET' ? undefined : options.fence?.();
     return callWithRetry(transport, fence === undefined ? call : { ...call, fence }, repeatable, options);
@@ -129,7 +133,25 @@ export function createTransportClient(transport: Transport, options: TransportCl
       return send(call, { isIdempotent: false, isBusyFinal: subresource === 'eviction' });
     },
     raw: (call) => send<Body>(call, { isIdempotent: call.method === 'GET' }),
+    ...('watch' in transport && { watch: watchBy(transport) }),
     close: () => transport.close(),
+  };
+}
+
+function watchBy(connection: Connection): NonNullable<ObjectClient['watch']> {
+  return async (resource, { namespace, name, labels = {} }, onChange, signal) => {
+    const labelSelector = Object.entries(labels)
+      .map(([key, value]) => `${key}=${value}`)
+      .join();
+    const query = { watch: 'true', labelSelector, fieldSelector: name && `metadata.name=${name}` };
+    try {
+      const events = await connection.watch(withQuery(collectionPath(resource, namespace), query), signal);
+      onChange();
+      for await (const { type } of events) if (type !== 'BOOKMARK') onChange();
+    } catch (error) {
+      // Sockets, TLS and the signal each have their own errors for the end of a stream.
+      if (error instanceof ApiError) throw error;
+    }
   };
 }
 

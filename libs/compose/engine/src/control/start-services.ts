@@ -3,7 +3,7 @@ import { labelValue, objectId, type Note } from '#compose';
 import { delay } from '#machinery';
 import { checkImportsEnded } from '../state/import-state';
 import { type Failure, type Observer } from '../state/observer';
-import { type Change, POLL_MS, type ProjectObjects, serviceOf } from '../state/project-objects';
+import { type Change, type ProjectObjects, serviceOf } from '../state/project-objects';
 import { type LiveWorkload, type ServiceState, serviceStateOf } from '../state/service-state';
 import { type Goal, type OrderedService, StartOrder } from './start-order';
 
@@ -23,9 +23,6 @@ export interface StartOptions {
 
 /** A container that crashes at its start is running for a moment. */
 const SETTLE_MS = 1000;
-/** A wait that has lasted this long is polled less often. */
-const PROMPT_MS = 20_000;
-const SLOW_POLL_MS = 1000;
 
 /** Applies each workload when `StartOrder` allows it, and waits for all. */
 export class ServiceStarter {
@@ -60,27 +57,27 @@ export class ServiceStarter {
 
   /** Rejects with `ServiceFailure` if a service fails. */
   async run(): Promise<void> {
-    const { clock } = this.objects;
     await checkImportsEnded(
       this.objects,
       this.services.map(({ workload }) => workload),
     );
-    const startedAt = clock.monotonic();
+    await this.observer.whileWatching((pause) => this.startAll(pause));
+    const failures = this.failures('is not ready');
+    if (failures.length > 0) throw await this.observer.explain(failures);
+  }
+
+  private async startAll(pause: () => Promise<void>): Promise<void> {
     for (;;) {
       await this.refresh();
       await this.startPossible();
       const waiting = this.decide().listWaiting();
-      if (waiting.length === 0 && this.isSettled) break;
+      if (waiting.length === 0 && this.isSettled) return;
       const { timeout } = this.observer;
       if (waiting.length > 0 && timeout !== undefined) throw await this.observer.explain(this.failures(timeout));
       if (waiting.length > 0) this.observer.showWaiting(waiting);
       else this.isSettled = true;
-      if (waiting.length === 0) await delay(clock, SETTLE_MS);
-      else if (clock.monotonic() - startedAt < PROMPT_MS) await this.observer.pause(POLL_MS);
-      else await delay(clock, SLOW_POLL_MS);
+      await (waiting.length === 0 ? delay(this.objects.clock, SETTLE_MS) : pause());
     }
-    const failures = this.failures('is not ready');
-    if (failures.length > 0) throw await this.observer.explain(failures);
   }
 
   private decide(): StartOrder {

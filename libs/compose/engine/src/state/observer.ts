@@ -1,8 +1,10 @@
 import { resources } from '#api';
+import { labelValue, projectLabel } from '#compose';
 import type { ContainerLog, Problem } from '#diagnosis';
 import { type Progress } from '#images/build';
-import { delay, formatDuration, pollUntil, UserError } from '#machinery';
-import { listPulls, type LivePod } from './pod-state';
+import { formatDuration, UserError } from '#machinery';
+import { Changes } from './changes';
+import { listPulls } from './pod-state';
 import { type LiveObject } from './project-objects';
 import { type Observation } from './service-state';
 import { type ApiSession } from './session';
@@ -36,7 +38,9 @@ export class ServiceFailure extends UserError {
 const PATIENCE_MS = { local: 10_000, other: 180_000 };
 /** A node reports an advancing pull every 5 s. A longer silence counts against the time limit. */
 const PULL_REPORT_MS = 15_000;
-const LOCAL_POLL_MS = 40;
+/** Some states come with time alone, such as the end of a limit or of the patience with a warning. */
+const RECHECK_MS = 2000;
+const watchedResources = [resources.pods, resources.deployments, resources.daemonSets, resources.jobs];
 
 /** What `up` sees of the cluster while it waits, and what it shows the user. */
 export class Observer {
@@ -45,8 +49,6 @@ export class Observer {
   private readonly line: Progress;
   private pulls: readonly string[] = [];
   private pullsChangedAt: number;
-  /** The pods of the last `observe`. */
-  private seenStates = '';
 
   /** @param spentMs how much of the limit has passed already */
   constructor(
@@ -67,7 +69,6 @@ export class Observer {
       client.list(resources.events, { namespace, fieldSelector: 'type=Warning' }),
     ]);
     this.notePulls(listPulls(pods));
-    this.seenStates = summarizeStates(pods);
     return {
       pods,
       warnings: events.items,
@@ -76,14 +77,19 @@ export class Observer {
     };
   }
 
-  /** Waits for `ms`. On this machine, where a request is cheap, it returns as soon as a container has started, ended or become ready. */
-  async pause(ms: number): Promise<void> {
-    const { objects, cluster } = this.session;
-    if (cluster.local === undefined) return delay(objects.clock, ms);
-    await delay(objects.clock, LOCAL_POLL_MS);
-    const hasChanged = async (): Promise<boolean> =>
-      summarizeStates(await objects.list(resources.pods)) !== this.seenStates;
-    await pollUntil(objects.clock, { timeoutMs: ms - LOCAL_POLL_MS, intervalMs: LOCAL_POLL_MS }, hasChanged);
+  /** Runs a loop that observes the project. Its `pause` lasts until a pod or workload has changed, or time may have changed a state. */
+  async whileWatching<T>(loop: (pause: () => Promise<void>) => Promise<T>): Promise<T> {
+    const { objects } = this.session;
+    const labels = { [projectLabel]: labelValue(objects.project) };
+    const changes = new Changes(
+      objects,
+      watchedResources.map((resource) => ({ resource, labels })),
+    );
+    try {
+      return await loop(() => changes.next(RECHECK_MS));
+    } finally {
+      changes.close();
+    }
   }
 
   private notePulls(pulls: readonly string[]): void {
@@ -143,10 +149,6 @@ export class Observer {
       formatReport(distinct.map((cause) => quoteLogs(cause, snapshot.logs ?? [], isReplaced))),
     );
   }
-}
-
-function summarizeStates(pods: readonly LivePod[]): string {
-  return JSON.stringify(pods.map(({ status }) => [status?.phase, status?.containerStatuses]));
 }
 
 /** The bytes of pulls replace the names, because a terminal shows only the beginning of the line. */
