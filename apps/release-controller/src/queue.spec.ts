@@ -53,6 +53,13 @@ it('ends all earlier releases before the one that replaces them runs, unless tha
   ]);
 });
 
+it('lets no release replace a removal that has begun', () => {
+  const down = { named: [], removesOrphans: false, claims: [] };
+  const successor = () => release('b', undefined, { replaces: true });
+  expect(decide([release('a', 'Running', { down }), successor()])).toEqual(['wait b', 'run a']);
+  expect(decide([release('a', 'Waiting', { down }), successor()])).toEqual(['end a Replaced', 'run b']);
+});
+
 it('lets a cancelled release clean up before the next one starts', () => {
   expect(decide([release('a', 'Running', { cancel: 'return' }), release('b')])).toEqual(['wait b', 'run a']);
 });

@@ -2,7 +2,7 @@
 import { describeRelease, isFinished, type Release, type ReleasePhase } from '#compose/releases';
 import { compareText, type Stored } from '#machinery';
 
-/** Each running release polls the API, so one namespace must not run any number of them. */
+/** Each running release reads its project after each change, so one namespace must not run any number of them. */
 const MAX_RUNNING_IN_NAMESPACE = 4;
 const KEPT_FINISHED = 10;
 
@@ -76,7 +76,9 @@ function findEnding(
     return { phase: 'Interrupted', message: `${cause} ${advice}` };
   }
   const successor = later.findLast((one) => one.spec.replaces === true && one.spec.cancel === undefined);
-  if (successor !== undefined)
+  // The successor would find some of its volumes deleted, and others not.
+  const isRemoving = spec.down !== undefined && mustCleanUp;
+  if (successor !== undefined && !isRemoving)
     return { phase: 'Replaced', message: `This release was replaced by ${describeRelease(successor)}.` };
   if (spec.cancel === undefined || mustCleanUp) return undefined;
   const reason = spec.cancel === 'down' ? ' Somebody is taking the project down.' : '';

@@ -8,6 +8,7 @@ export {
   releases,
   type ReleaseSpec,
   type ReleaseStatus,
+  type Removal,
   type RolloutProgress,
   type RolloutStep,
   describeRelease,

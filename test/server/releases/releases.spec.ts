@@ -21,6 +21,8 @@ describe('releases on a server', () => {
 
   it('goes on without the laptop and its controller, runs the migration once, and lets a second release wait', async () => {
     const first = withMigration('one', untilReleased('one'));
+    await lab.compose('ann', 'up --dry-run', first);
+    expect(await lab.onServer('kubectl get crd -o name')).not.toContain('releases');
     const interrupted = lab.start('ann', 'up', first);
     await interrupted.printed(/Service migrate is running/);
     await interrupted.stop('SIGINT');
@@ -69,7 +71,7 @@ describe('releases on a server', () => {
 
   it('takes the author from the gateway, keeps the spec, and stops the release of a removed user', async () => {
     const forged = `{apiVersion: compose.nestor.dev/v1alpha1, kind: Release, metadata: {name: forged},
-      spec: {project: other, command: up, contentDigest: "", author: {username: admin, groups: [system:masters]}}}`;
+      spec: {project: other, command: up, contentDigest: ${'a'.repeat(64)}, author: {username: admin, groups: [system:masters]}}}`;
     const author = await lab.as(
       'bob',
       `echo '${forged}' | kubectl create -f - --dry-run=server -o jsonpath={.spec.author}`,
@@ -80,7 +82,7 @@ describe('releases on a server', () => {
     const release = lab.start('bob', 'up', withMigration('four', untilReleased('four')));
     await release.printed(/Service migrate is running/);
     const name = (await listReleases()).at(-1) as unknown as { name: string };
-    const edit = `kubectl patch release ${name.name} --type merge -p '{"spec":{"contentDigest":"0"}}'`;
+    const edit = `kubectl patch release ${name.name} --type merge -p '{"spec":{"command":"other"}}'`;
     await expect(lab.as('ann', edit)).rejects.toThrow('cannot change');
     await lab.onServer('nestor user remove bob');
     expect([await release.exitCode, release.output]).toEqual([1, expect.stringContaining('no longer accepts your')]);
@@ -212,18 +214,20 @@ describe('releases on a server', () => {
       await lab.compose('ann', 'down');
     });
 
-    it('stops a down when a colleague begins a release meanwhile', async () => {
+    it('ends a down before the release that a colleague begins meanwhile', async () => {
       const slowToStop = withMigration('early', untilReleased('early'));
       slowToStop.migrate.stop_grace_period = '20s';
       await lab.addUser('eve');
       const early = lab.start('ann', 'up', slowToStop);
       await early.printed(/Service migrate is running/);
-      const down = lab.start('ann', 'down');
+      const down = lab.start('ann', 'down --volumes --yes');
       await down.printed(/Cancelling release/);
-      const late = lab.start('eve', 'up', withMigration('late', untilReleased('late')));
-      expect([await down.exitCode, down.output]).toEqual([1, expect.stringMatching(/of eve has begun meanwhile/)]);
+      const late = lab.start('eve', 'up', withMigration('late'));
+      await late.printed(/Waiting for/);
+      expect([await early.exitCode, await down.exitCode, down.output]).toEqual([1, 0, expect.any(String)]);
+      expect([await late.exitCode, late.output]).toEqual([0, expect.stringContaining('Release 1 deployed')]);
+      expect(await inDb('cat /data/log')).toBe('late\n');
       await lab.compose('ann', 'down');
-      expect([await early.exitCode, await late.exitCode]).toEqual([1, 1]);
       expect(await lab.as('ann', 'kubectl get releases,deployments,jobs -o name')).toBe('');
     });
   });

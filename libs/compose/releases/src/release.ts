@@ -30,13 +30,33 @@ export interface GitState {
   readonly repository?: string;
 }
 
+/** What `down` or `rm` removes. It has no secret values, so it needs no Secret, which a full quota could refuse. */
+export interface Removal {
+  /** The services that the user has named. Empty: those of `project`, and those that its files no longer have. */
+  readonly named: readonly string[];
+  /** The services of the Compose files, and those of the active profiles. Absent if no file was read. */
+  readonly project?: { readonly declared: readonly string[]; readonly selected: readonly string[] };
+  /** The names and paths of the Compose files. */
+  readonly files?: readonly string[];
+  readonly paths?: readonly string[];
+  readonly removesOrphans: boolean;
+  /** For `rm`: one-off containers stay, and the removal fails if a service runs when its turn comes. */
+  readonly onlyStopped?: boolean;
+  /** The claims of the confirmed plan. No other claim is deleted, also none that has taken one of these names. */
+  readonly claims: readonly { readonly name: string; readonly uid: string; readonly wayBack?: string }[];
+  /** The grace period of the pods, in seconds. */
+  readonly timeout?: number;
+}
+
 /** Only `cancel` can change after the creation. */
 export interface ReleaseSpec {
   readonly project: string;
-  /** `up web`, `rollback 3`, `set web LOG_LEVEL` */
+  /** `up web`, `rollback 3`, `set web LOG_LEVEL`, `down web` */
   readonly command: string;
   /** The SHA-256 of the content. The content has the values of variables, so it is in a Secret with the Release's name. */
-  readonly contentDigest: string;
+  readonly contentDigest?: string;
+  /** A Release has either this or `contentDigest`. */
+  readonly down?: Removal;
   /** Equal for two releases that deploy the same, so that a repeated command can follow the first one. */
   readonly fingerprint?: string;
   /** A line for each service, with the digests of its images. */
@@ -54,6 +74,7 @@ export interface ReleaseSpec {
 /**
  * - `Returning`: it has failed or was cancelled, and the last release that worked is being brought back.
  * - `Unchanged`: it has succeeded, and the project was like this already.
+ * - `Removed`: its `down` has succeeded.
  * - `Interrupted`: the store went back in time, so its progress is not known, and it is not continued.
  */
 export type ReleasePhase =
@@ -62,6 +83,7 @@ export type ReleasePhase =
   | 'Returning'
   | 'Deployed'
   | 'Unchanged'
+  | 'Removed'
   | 'Failed'
   | 'Cancelled'
   | 'Replaced'
@@ -69,7 +91,7 @@ export type ReleasePhase =
 
 export interface RolloutStep {
   /**
-   * In this order: snapshot the replicated volumes; remove what is in the way; write all objects other than workloads, and fill new
+   * In this order: snapshot the volumes; remove what is in the way; write all objects other than workloads, and fill new
    * volumes; start a service; switch the domains, and remove what is no longer needed.
    */
   readonly action: 'snapshot' | 'remove' | 'write' | 'start' | 'finish';
@@ -107,7 +129,7 @@ export interface ReleaseStatus {
   readonly returning?: RolloutProgress;
   /** The number of the release that runs again. */
   readonly returnedTo?: number;
-  /** Taken before the first Job. `nestor volume rollback` takes `snapshot`. */
+  /** Taken before a migration, or before a volume's service gets another image. `nestor volume rollback` takes `snapshot`. */
   readonly snapshots?: readonly { readonly claim: string; readonly snapshot: string }[];
   /** What the command prints. */
   readonly log?: readonly { readonly text: string; readonly isWarning?: boolean }[];
@@ -129,7 +151,7 @@ export function shortAuthorName(username: string): string {
   return username.replace(/^system:serviceaccount:nestor-users:/, '');
 }
 
-/** `release 7 of ann`, or with the object's name while it has no number. */
+/** `release 7 of ann` or `removal 8 of ann`, or with the object's name while it has no number. */
 export function describeRelease({ metadata, spec, status }: DeepReadonly<Release>): string {
-  return `release ${status?.number ?? metadata?.name} of ${shortAuthorName(spec.author?.username ?? 'an unknown user')}`;
+  return `${spec.down === undefined ? 'release' : 'removal'} ${status?.number ?? metadata?.name} of ${shortAuthorName(spec.author?.username ?? 'an unknown user')}`;
 }

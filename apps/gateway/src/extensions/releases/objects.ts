@@ -52,8 +52,12 @@ const boolean = { type: 'boolean' };
 const time = { type: 'string', format: 'date-time' };
 const names = list(text(253), 1000);
 
-const git = openObject({ commit: text(64), subject: text(200), isDirty: boolean, time: text(64) }, 'commit', 'subject');
-const claim = openObject({ name: text(253), uid: text(64) }, 'name', 'uid');
+const git = openObject(
+  { commit: text(64), subject: text(200), isDirty: boolean, committedAt: text(64), repository: text(4096) },
+  'commit',
+  'subject',
+);
+const claim = openObject({ name: text(253), uid: text(64), wayBack: text(1000) }, 'name', 'uid');
 const down = openObject(
   {
     named: names,
@@ -61,8 +65,9 @@ const down = openObject(
     files: list(text(4096), 100),
     paths: list(text(4096), 100),
     removesOrphans: boolean,
+    onlyStopped: boolean,
     claims: list(claim, 1000),
-    timeout: { type: 'integer', minimum: 0 },
+    timeout: { type: 'number', minimum: 0 },
   },
   'named',
   'removesOrphans',

@@ -1,8 +1,8 @@
 import { describeRelease } from '#compose/releases';
 import { UserError } from '#machinery';
+import { followRelease } from '../control/follow-release';
 import { listUnfinishedReleases, requestCancel } from '../state/release-objects';
 import { type ApiSession } from '../state/session';
-import { followRelease } from './follow-release';
 
 export interface CancelOptions {
   /** The name of one Release, or its number. Default: all that run or wait. */

@@ -1,7 +1,7 @@
 // What the release controller calls.
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type Release } from '#compose/releases';
+import { type Release, type Removal } from '#compose/releases';
 import {
   ApiError,
   asError,
@@ -9,19 +9,20 @@ import {
   errorMessage,
   ignoring,
   objectKey,
-  pollUntil,
   type Stored,
   terminalText,
   UserError,
 } from '#machinery';
+import { Changes } from '../state/changes';
 import { ProjectObjects } from '../state/project-objects';
 import { type ApiSession } from '../state/session';
 import { carryOut, isOutage } from './carry-out';
+import { carryOutRemoval } from './carry-out-removal';
 import { type Content, contentKey, requireSmallEnough, unpackContent } from './content';
 import { Journal, type StatusChange } from './journal';
 
 /** The command creates the Secret right after the Release, which owns it. */
-const CONTENT_WAIT = { timeoutMs: 120_000, intervalMs: 100 };
+const CONTENT_WAIT_MS = 120_000;
 /** How long a release tries again after errors of the API, beyond the time for its services. */
 const RETRY_LIMIT_MS = 15 * 60_000;
 
@@ -36,7 +37,7 @@ export interface ControllerAccess {
 
 /** Goes on from the release's status, until it has ended. After a rejection, call it again with the newest status. */
 export async function continueRelease(release: Stored<Release>, access: ControllerAccess): Promise<void> {
-  const { client, clock, signal } = access;
+  const { clock, signal } = access;
   const { metadata, spec } = release;
   const journal = new Journal(release.status, access.writeStatus);
   let waitMs = 0;
@@ -47,13 +48,30 @@ export async function continueRelease(release: Stored<Release>, access: Controll
       clock.now() - Date.parse(returning?.startedAt ?? spec.submittedAt ?? '') > waitMs + RETRY_LIMIT_MS;
     return !isOverdue && (isOutage(error) || (error instanceof ApiError && error.code === 409));
   };
-  const content = await readContent(release, access).catch((error: unknown) => {
-    if (signal.aborted || isOutage(error)) throw error;
-    return asError(error);
-  });
-  if (!(content instanceof Error)) waitMs = content.flags.waitTimeout * 1000;
-  const { files, paths } = !(content instanceof Error) && content.type === 'files' ? content : {};
-  const session: ApiSession = {
+  const job = { id: metadata.uid, spec, author: spec.author?.username ?? '', journal, isTemporary };
+  try {
+    if (spec.down !== undefined)
+      return await carryOutRemoval(openSession(release, access, journal, spec.down), job, spec.down);
+    const content = await readContent(release, access).catch((error: unknown) => {
+      if (signal.aborted || isOutage(error)) throw error;
+      return asError(error);
+    });
+    if (!(content instanceof Error)) waitMs = content.flags.waitTimeout * 1000;
+    const origin = !(content instanceof Error) && content.type === 'files' ? content : {};
+    await carryOut(openSession(release, access, journal, origin), { ...job, content, checkRecord: requireSmallEnough });
+  } catch (error) {
+    if (!signal.aborted) await access.writeStatus({ message: `Trying again after an error: ${errorMessage(error)}` });
+    throw error;
+  }
+}
+
+function openSession(
+  { metadata, spec }: Stored<Release>,
+  { client, clock }: ControllerAccess,
+  journal: Journal,
+  { files, paths }: Pick<Removal, 'files' | 'paths'>,
+): ApiSession {
+  return {
     cluster: { client },
     objects: new ProjectObjects(client, clock, spec.project, metadata.namespace ?? '', files, paths),
     reporter: {
@@ -63,27 +81,29 @@ export async function continueRelease(release: Stored<Release>, access: Controll
       escape: terminalText,
     },
   };
-  try {
-    await carryOut(session, {
-      id: metadata.uid,
-      spec,
-      author: spec.author?.username ?? '',
-      content,
-      journal,
-      isTemporary,
-      checkRecord: requireSmallEnough,
-    });
-  } catch (error) {
-    if (!signal.aborted) await access.writeStatus({ message: `Trying again after an error: ${errorMessage(error)}` });
-    throw error;
-  }
 }
 
-async function readContent(release: Stored<Release>, { client, clock }: ControllerAccess): Promise<Content> {
-  const read = () => ignoring(client.get(resources.secrets, objectKey(release)), 'NotFound');
-  const secret = release.spec.cancel === undefined ? await pollUntil(clock, CONTENT_WAIT, read) : await read();
+async function readContent(release: Stored<Release>, access: ControllerAccess): Promise<Content> {
+  const secret = await waitForSecret(release, access, release.spec.cancel === undefined ? CONTENT_WAIT_MS : 0);
   // A copy of an unfinished release, such as one from a backup, has another UID.
   if (secret?.metadata?.ownerReferences?.[0]?.uid !== release.metadata.uid)
     throw new UserError('the Secret with the content of this release is missing; run the command again');
   return unpackContent(Buffer.from(secret.data?.[contentKey] ?? '', 'base64'), release.spec.contentDigest);
+}
+
+async function waitForSecret(release: Stored<Release>, { client, clock }: ControllerAccess, limitMs: number) {
+  const key = objectKey(release);
+  const changes = new Changes({ client, clock, namespace: key.namespace }, [
+    { resource: resources.secrets, name: key.name },
+  ]);
+  const deadline = clock.monotonic() + limitMs;
+  try {
+    for (;;) {
+      const secret = await ignoring(client.get(resources.secrets, key), 'NotFound');
+      if (secret !== undefined || clock.monotonic() >= deadline) return secret;
+      await changes.next(deadline - clock.monotonic());
+    }
+  } finally {
+    changes.close();
+  }
 }

@@ -1,4 +1,5 @@
 import { compareReleaseNumbers, mergeHistory, type ReleaseStatus, shortAuthorName } from '#compose/releases';
+import { ignoring } from '#machinery';
 import { type ProjectObjects } from '../state/project-objects';
 import { listRecords, type ReleaseRecord } from '../state/records';
 import { listReleaseObjects } from '../state/release-objects';
@@ -20,7 +21,10 @@ export interface ListedRelease extends Omit<ReleaseRecord, 'number' | 'status' |
 
 /** The releases by their numbers, and then those that have none. */
 export async function listReleases(objects: ProjectObjects): Promise<ListedRelease[]> {
-  const [records, releases = []] = await Promise.all([listRecords(objects), listReleaseObjects(objects)]);
+  const [records, releases = []] = await Promise.all([
+    listRecords(objects),
+    ignoring(listReleaseObjects(objects), 'Forbidden'),
+  ]);
   const { current, unrecorded } = mergeHistory(records, releases);
   const recorded = records.map((record): ListedRelease => {
     const { id, returnedDigest: _, ...facts } = record;

@@ -1,7 +1,6 @@
-// Hands a release to the controller, or carries it out in this process where there is none.
-import { randomBytes, randomUUID } from 'node:crypto';
+// Hands a release to the controller, or carries it out in this process on a cluster that takes no Releases.
+import { randomUUID } from 'node:crypto';
 import { resources } from '#api';
-import { labelValue, objectName } from '#compose';
 import {
   describeRelease,
   isFinished,
@@ -11,23 +10,16 @@ import {
   type ReleaseStatus,
 } from '#compose/releases';
 import { formatPins, pinAnnotation } from '#images/pins';
-import { errorMessage, hasReason, ignoring, objectKey, UserError } from '#machinery';
+import { ignoring, objectKey, UserError } from '#machinery';
+import { afterInterruption, followRelease } from '../control/follow-release';
 import { type ProjectObjects } from '../state/project-objects';
-import { releaseLabel } from '../state/records';
-import { deleteReleaseObjects, type LiveRelease } from '../state/release-objects';
+import { createReleaseObject, deleteReleaseObjects, type LiveRelease } from '../state/release-objects';
 import { type Session } from '../state/session';
 import { carryOut, isOutage } from './carry-out';
 import { type Content, contentKey, digestContent, packContent } from './content';
-import { followRelease } from './follow-release';
 import { Journal } from './journal';
 
-/** The advice after Ctrl-C, depending on whether the controller or this command carries the release out. */
-const afterInterruption = {
-  /** @param name without it, `cancel` would also end the releases of colleagues */
-  controller: (name = 'NAME') =>
-    `A release that has begun goes on. Until it has ended, the same command follows it again. nestor compose releases shows its state, and nestor compose cancel ${name} ends it.`,
-  command: 'Updated services keep running, and no release has them until you run the command again.',
-};
+const afterOwnInterruption = 'Updated services keep running, and no release has them until you run the command again.';
 
 export interface Submission extends Pick<ReleaseSpec, 'command' | 'fingerprint' | 'images' | 'git'> {
   readonly content: Content;
@@ -35,7 +27,7 @@ export interface Submission extends Pick<ReleaseSpec, 'command' | 'fingerprint' 
   readonly plan?: readonly string[];
   /** Pairs of name and ID: the versions of uploaded images that the servers must keep while the release waits. */
   readonly pins: Iterable<readonly [string, string]>;
-  /** The project's Releases. Undefined if the cluster has no release controller. */
+  /** The project's Releases. Undefined if the cluster does not take Releases. */
   readonly releases: readonly LiveRelease[] | undefined;
   /** Wraps the release if this process carries it out. */
   readonly around?: (work: () => Promise<void>) => Promise<void>;
@@ -64,13 +56,13 @@ export class ReleaseFailure extends UserError {
 /** Resolves when the release has succeeded. Rejects with `ReleaseFailure` if it has ended otherwise. */
 export async function submitRelease(session: Session, submission: Submission): Promise<ReleaseOutcome> {
   const { objects, onRelease, reporter } = session;
-  onRelease?.(submission.releases === undefined ? afterInterruption.command : afterInterruption.controller());
+  onRelease?.(submission.releases === undefined ? afterOwnInterruption : afterInterruption());
   const unfinished = submission.releases?.filter((one) => !isFinished(one));
   const repeated = unfinished && (await findRepeated(objects, submission, unfinished));
   // The plan is for a new release. A command that only follows one starts nothing again.
   if (repeated === undefined) for (const line of submission.plan ?? []) reporter.say(reporter.escape(line));
   const release = unfinished && (await findOrCreate(session, submission, unfinished, repeated));
-  onRelease?.(release === undefined ? afterInterruption.command : afterInterruption.controller(release.metadata?.name));
+  onRelease?.(release === undefined ? afterOwnInterruption : afterInterruption(release.metadata?.name));
   const status = await (release === undefined ? carryOutHere(session, submission) : followRelease(session, release));
   onRelease?.(undefined);
   const { phase = 'Failed', number, returnedTo, failedServices, snapshots } = status;
@@ -79,15 +71,13 @@ export async function submitRelease(session: Session, submission: Submission): P
   throw new ReleaseFailure([status.failure, status.message].filter(Boolean).join('\n\n'), outcome);
 }
 
-/** Undefined if the cluster does not take the release, and no other is under way. */
 async function findOrCreate(
   { objects, reporter }: Session,
   submission: Submission,
   unfinished: readonly LiveRelease[],
   repeated: LiveRelease | undefined,
-): Promise<LiveRelease | undefined> {
+): Promise<LiveRelease> {
   const { content } = submission;
-  const last = unfinished.at(-1);
   if (repeated !== undefined) {
     reporter.say(`Following ${reporter.escape(describeRelease(repeated))}, which deploys the same`);
     for (const later of unfinished.slice(unfinished.indexOf(repeated) + 1))
@@ -98,22 +88,12 @@ async function findOrCreate(
     ({ spec }) => spec.cancel === undefined && spec.git !== undefined && spec.git.commit === submission.git?.commit,
   );
   if (ofCommit !== undefined && content.flags.replace !== true)
-    reporter.note(
-      undefined,
-      `${describeRelease(ofCommit)} has the same commit, but other images, variables or flags, or is not yours; this is a new release after it, and runs the Jobs again`,
+    reporter.say(
+      reporter.escape(
+        `This is a new release after ${describeRelease(ofCommit)}, which has the same commit, but other images, variables or flags, or is not yours`,
+      ),
     );
-  let cause = 'the project is too large for a Release';
-  const packed = packContent(content);
-  try {
-    if (packed !== undefined) return await createRelease(objects, submission, packed);
-  } catch (error) {
-    if (!hasReason(error, 'Forbidden')) throw error;
-    cause = errorMessage(error);
-  }
-  if (last !== undefined)
-    throw new UserError(`cannot wait for ${describeRelease(last)}: ${cause}; try again when it has ended`);
-  reporter.note(undefined, `this command carries out the release itself, so do not interrupt it: ${cause}`);
-  return undefined;
+  return createRelease(objects, submission);
 }
 
 /**
@@ -138,31 +118,21 @@ export async function readUsername({ client }: ProjectObjects): Promise<string> 
   return review?.status?.userInfo?.username ?? '';
 }
 
-async function createRelease(objects: ProjectObjects, submission: Submission, packed: Buffer): Promise<LiveRelease> {
-  const { client, namespace, project } = objects;
+async function createRelease(objects: ProjectObjects, submission: Submission): Promise<LiveRelease> {
+  const { client, namespace } = objects;
   const { command, fingerprint, images, git, content, pins } = submission;
-  const key = { namespace, name: `${objectName(project)}-${randomBytes(4).toString('hex')}` };
-  const labels = { [releaseLabel]: labelValue(project) };
-  const spec = {
-    project,
-    command,
-    fingerprint,
-    images,
-    git,
-    contentDigest: digestContent(packed),
-    replaces: content.flags.replace,
-  };
-  const metadata = { ...key, labels, annotations: { [pinAnnotation]: formatPins(pins) } };
+  const packed = packContent(content);
+  const replaces = content.flags.replace;
   const data = { [contentKey]: packed.toString('base64') };
   // The controller ends the predecessors at once, so a quota must not refuse the content afterwards.
-  if (spec.replaces === true) await client.create(resources.secrets, { metadata: key, data }, { dryRun: true });
-  // The name is random, so it exists only if the response to an earlier attempt was lost.
-  const release =
-    (await ignoring(client.create(releases, { metadata, spec }), 'AlreadyExists')) ?? (await client.get(releases, key));
+  if (replaces === true)
+    await client.create(resources.secrets, { metadata: { namespace, name: randomUUID() }, data }, { dryRun: true });
+  const spec = { command, fingerprint, images, git, contentDigest: digestContent(packed), replaces };
+  const release = await createReleaseObject(objects, spec, { [pinAnnotation]: formatPins(pins) });
   const owner = {
     apiVersion: `${releases.group}/${releases.version}`,
     kind: releases.kind,
-    name: key.name,
+    name: release.metadata?.name ?? '',
     uid: release.metadata?.uid ?? '',
   };
   const secret = {
@@ -172,7 +142,8 @@ async function createRelease(objects: ProjectObjects, submission: Submission, pa
   try {
     await ignoring(client.create(resources.secrets, secret), 'AlreadyExists');
   } catch (error) {
-    if (hasReason(error, 'Forbidden')) await deleteReleaseObjects(objects, [release]);
+    // After an outage the Secret may exist.
+    if (!isOutage(error)) await deleteReleaseObjects(objects, [release]);
     throw error;
   }
   return release;

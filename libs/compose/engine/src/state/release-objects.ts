@@ -1,32 +1,52 @@
 // The Release objects of a project. Only a cluster with a release controller has them; all remote clusters have records.
-import { isFinished, type Release, releases } from '#compose/releases';
-import { compareText, type DeepReadonly, ignoring, objectKey } from '#machinery';
+import { randomBytes } from 'node:crypto';
+import { groupVersionPath } from '#api';
+import { labelValue, objectName } from '#compose';
+import { isFinished, type Release, releases, type ReleaseSpec } from '#compose/releases';
+import { compareText, type DeepReadonly, hasReason, ignoring, isObject, objectKey } from '#machinery';
 import { type ProjectObjects } from './project-objects';
+import { releaseLabel } from './records';
 
 export type LiveRelease = DeepReadonly<Release>;
 
-/** Oldest first. Undefined if the cluster does not serve releases, or the user may not read them. */
-export async function listReleaseObjects({
-  client,
-  namespace,
-  project,
-}: ProjectObjects): Promise<LiveRelease[] | undefined> {
-  const list = await ignoring(client.list(releases, { namespace }), 'NotFound', 'Forbidden');
-  return list?.items
-    .filter(({ spec }) => spec.project === project)
-    .sort((a, b) => compareText(a.spec.submittedAt ?? '', b.spec.submittedAt ?? ''));
+/**
+ * Oldest first. Undefined only if the cluster does not take Releases.
+ * @throws Forbidden if it takes them, and the user may not list them
+ */
+export async function listReleaseObjects(objects: ProjectObjects): Promise<LiveRelease[] | undefined> {
+  const { client, namespace, project } = objects;
+  try {
+    return (await client.list(releases, { namespace })).items
+      .filter(({ spec }) => spec.project === project)
+      .sort((a, b) => compareText(a.spec.submittedAt ?? '', b.spec.submittedAt ?? ''));
+  } catch (error) {
+    // Each cluster authorizes a request before it looks for the resource, and servers get the resource with their first Release.
+    if (!hasReason(error, 'NotFound', 'Forbidden')) throw error;
+    if (!(await takesReleases(objects))) return undefined;
+    if (hasReason(error, 'Forbidden')) throw error;
+    return [];
+  }
 }
 
-/** Like `listReleaseObjects`, for a command that deploys. A gateway installs the resource at the first attempt to create a Release. */
-export async function findReleaseObjects(objects: ProjectObjects): Promise<LiveRelease[] | undefined> {
-  const found = await listReleaseObjects(objects);
-  if (found !== undefined) return found;
-  const probe = {
-    metadata: { namespace: objects.namespace, name: 'probe' },
-    spec: { project: objects.project, command: '', contentDigest: '' },
-  };
-  await ignoring(objects.client.create(releases, probe, { dryRun: true }), 'NotFound', 'Forbidden');
-  return listReleaseObjects(objects);
+export const findReleaseObjects = listReleaseObjects;
+
+async function takesReleases({ client }: ProjectObjects): Promise<boolean> {
+  const path = groupVersionPath(releases.group, releases.version);
+  const discovery: unknown = await ignoring(client.raw({ method: 'GET', path }), 'NotFound');
+  return isObject(discovery) && discovery['kind'] === 'APIResourceList';
+}
+
+/** Puts a request into the project's queue. */
+export async function createReleaseObject(
+  { client, namespace, project }: ProjectObjects,
+  spec: Omit<ReleaseSpec, 'project'>,
+  annotations?: Record<string, string>,
+): Promise<LiveRelease> {
+  const key = { namespace, name: `${objectName(project)}-${randomBytes(4).toString('hex')}` };
+  const metadata = { ...key, labels: { [releaseLabel]: labelValue(project) }, annotations };
+  const created = await ignoring(client.create(releases, { metadata, spec: { project, ...spec } }), 'AlreadyExists');
+  // The name is random, so it exists only if the response to an earlier attempt was lost.
+  return created ?? client.get(releases, key);
 }
 
 export async function listUnfinishedReleases(objects: ProjectObjects): Promise<LiveRelease[]> {

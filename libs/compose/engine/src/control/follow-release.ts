@@ -1,18 +1,25 @@
 import { resources } from '#api';
 import { describeRelease, isFinished, releases, type ReleaseStatus } from '#compose/releases';
 import { ApiError, delay, errorMessage, formatDuration, hasReason, objectKey, UserError } from '#machinery';
+import { Changes } from '../state/changes';
 import { describeWait } from '../state/observer';
 import { listPulls } from '../state/pod-state';
 import { type LiveRelease } from '../state/release-objects';
 import { type ApiSession } from '../state/session';
 
-const POLL_MS = 100;
-const PULLS_POLL_MS = 2500;
+/** Without a change, the command reads this often, which reveals a dead connection. A node reports a pull as often. */
+const RECHECK_MS = 5000;
+const PULLS_MS = RECHECK_MS / 2;
 /** How long the cluster may be out of reach, or have no controller for the release, before the command gives up. */
 const PATIENCE_MS = 10 * 60_000;
 /** A new leader takes over within this time. */
 const TAKEOVER_MS = 30_000;
 const followAgain = 'nestor compose releases shows how it ends';
+
+/** @param name without it, `cancel` would also end the releases of colleagues */
+export function afterInterruption(name = 'NAME'): string {
+  return `A release that has begun goes on. Until it has ended, the same command follows it again. nestor compose releases shows its state, and nestor compose cancel ${name} ends it.`;
+}
 
 /**
  * Reports a release's progress until it has ended. It outlasts lost connections.
@@ -36,6 +43,7 @@ export async function followRelease(
     line.end();
     reporter.say(reporter.escape(text));
   };
+  const changes = new Changes(objects, [{ resource: releases, name: first.metadata?.name }]);
   try {
     for (;;) {
       const release = await readPatiently({ objects }, first, sayOnce);
@@ -57,14 +65,15 @@ export async function followRelease(
         );
       const running = (status.returning ?? status.rollout)?.steps.filter(({ state }) => state === 'Running') ?? [];
       const services = running.flatMap(({ service }) => service ?? []);
-      if (running.length > 0 && clock.monotonic() - pullsReadAt > PULLS_POLL_MS) {
+      if (running.length > 0 && clock.monotonic() - pullsReadAt > PULLS_MS) {
         pulls = await readPulls({ objects });
         pullsReadAt = clock.monotonic();
       }
       if (services.length + pulls.length > 0) line.show(() => describeWait(services, pulls));
-      await delay(clock, waitedMs < TAKEOVER_MS ? POLL_MS : 10 * POLL_MS);
+      await changes.next(RECHECK_MS);
     }
   } finally {
+    changes.close();
     line.end();
   }
 }
