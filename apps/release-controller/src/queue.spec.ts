@@ -66,7 +66,7 @@ it('lets a cancelled release clean up before the next one starts', () => {
 
 it('lets a release that was cancelled before its start clean up after the one that it has replaced', () => {
   const replaced = release('a', 'Replaced');
-  Object.assign(replaced.status!, { rollout: { steps: [] } });
+  Object.assign(replaced.status!, { startDigest: 'before' });
   expect(decide([replaced, release('b', undefined, { replaces: true, cancel: 'return' })])).toEqual(['run b']);
 });
 

@@ -56,10 +56,10 @@ export function decideQueue(facts: QueueFacts): Decision[] {
   return decisions;
 }
 
-/** Whether the release has ended a predecessor in the middle of its rollout. */
+/** Whether the release has ended a predecessor that had begun. */
 function hasReplacedHalfway(release: Stored<Release>, ofProject: readonly Stored<Release>[]): boolean {
   const earlier = ofProject.slice(0, ofProject.indexOf(release));
-  const predecessor = earlier.findLast(({ status }) => status?.rollout !== undefined);
+  const predecessor = earlier.findLast(({ status }) => status?.startDigest !== undefined);
   return release.spec.replaces === true && predecessor?.status?.phase === 'Replaced';
 }
 

@@ -1,5 +1,5 @@
 /** The Release object (ADR 68), without the engine that carries it out. */
-export { compareReleaseNumbers, findCurrent, isFinished, mergeHistory } from './src/history';
+export { findCurrent, isFinished, selectQueued } from './src/history';
 export {
   type GitState,
   type Release,

@@ -48,8 +48,7 @@ describe('releases that have not finished in a backup', () => {
     await lab.expectServed('one');
     expect(await lab.listReleases()).toMatchObject([
       { number: 1, status: 'deployed', isCurrent: false },
-      { status: 'interrupted', isCurrent: false },
-      { status: 'interrupted', isCurrent: false },
+      { number: 2, status: 'interrupted', isCurrent: false },
     ]);
   }
 

@@ -110,7 +110,7 @@ export interface RolloutProgress {
 
 export interface ReleaseStatus {
   readonly phase?: ReleasePhase;
-  /** As in `nestor compose releases`. Absent until the release starts, and if it ends without having changed a service. */
+  /** As in `nestor compose releases`. Absent until the release starts, and if it leaves no record, as in the phase `Unchanged`. */
   readonly number?: number;
   /** While it waits, the release and author ahead of it. After a failure, which release serves now. */
   readonly message?: string;
@@ -118,7 +118,7 @@ export interface ReleaseStatus {
   readonly startDigest?: string;
   /** The services that were running as Jobs before the first step, and that no service waits for. The automatic rollback restores them. */
   readonly workers?: readonly string[];
-  /** What ran before could not be recorded, so no record is safe to roll back to. */
+  /** What ran before could not be recorded, and the author has waived the automatic rollback. */
   readonly hasNoWayBack?: boolean;
   readonly rollout?: RolloutProgress;
   /** Why it has failed. */

@@ -15,6 +15,7 @@ const messages = defineMessages({
     Cancelled: 'Cancelled',
     Replaced: 'Replaced',
     Interrupted: 'Interrupted',
+    Unfinished: 'Unfinished',
     Unknown: 'Unknown',
     returned: (phase: string, number: number) => `${phase}, returned to #${number}`,
     dirty: 'with uncommitted changes',
@@ -30,6 +31,7 @@ const messages = defineMessages({
     Cancelled: '已取消',
     Replaced: '已被取代',
     Interrupted: '已中断',
+    Unfinished: '未完成',
     Unknown: '未知',
     returned: (phase, number) => `${phase}，已回退到 #${number}`,
     dirty: '含未提交的更改',
@@ -42,6 +44,7 @@ const tones: Partial<Record<ReleaseRow['phase'], Tone>> = {
   Returning: 'danger',
   Failed: 'danger',
   Interrupted: 'danger',
+  Unfinished: 'danger',
   Unknown: 'danger',
 };
 

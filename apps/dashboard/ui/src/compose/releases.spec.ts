@@ -20,11 +20,17 @@ it.each([
     [1],
   ],
   ['none after a failure that has not returned', [record(1, 'deployed'), record(2, 'failed')], [], []],
-  ['none after an interruption', [record(1, 'deployed')], [release('a', { phase: 'Interrupted', rollout })], []],
   [
-    'the same after a failure that changed nothing',
-    [record(1, 'deployed')],
-    [release('a', { phase: 'Failed', rollout })],
+    'none after an interruption',
+    [record(1, 'deployed'), record(2, 'unfinished', { id: 'a' })],
+    [release('a', { phase: 'Interrupted', rollout })],
+    [],
+  ],
+  ['none when the interrupted Release is gone', [record(1, 'deployed'), record(2, 'unfinished', { id: 'a' })], [], []],
+  [
+    'the same while the next one runs',
+    [record(1, 'deployed'), record(2, 'unfinished', { id: 'a' })],
+    [release('a', { phase: 'Running', rollout })],
     [1],
   ],
 ])('takes as the current release %s', (_, records, releases, expected) => {

@@ -1,6 +1,6 @@
 import type { ConfigMap } from '#api';
 import type { GitState, Release, ReleasePhase } from '#compose/releases';
-import { compareReleaseNumbers, isFinished, mergeHistory } from '#compose/releases/history';
+import { findCurrent, isFinished, selectQueued } from '#compose/releases/history';
 
 export const releaseLabel = 'compose.nestor.dev/release-of';
 /** Only a cluster of servers has this resource, and only after its first release. */
@@ -9,16 +9,16 @@ export const releaseResource = 'releases.compose.nestor.dev';
 /** A record, a Release, or both. */
 export interface ReleaseRow {
   key: string;
-  /** Absent for a release that waits, or that has ended without a record. */
+  /** Absent for a release that waits. */
   number: number | undefined;
   time: string | undefined;
   author: string;
-  phase: ReleasePhase | 'Unknown';
+  phase: ReleasePhase | 'Unfinished' | 'Unknown';
   command: string;
   images: string;
   git: GitState | undefined;
   returnedTo: number | undefined;
-  /** Only a release with a record can be the target of a rollback. */
+  /** Only a release whose record has its objects can be the target of a rollback. */
   hasRecord: boolean;
   /** Whether this is the release that serves. */
   isCurrent: boolean;
@@ -45,21 +45,21 @@ export function sortReleases(releases: readonly Release[]): Release[] {
  */
 export function mergeReleases(configMaps: readonly ConfigMap[], releases: readonly Release[]): ReleaseRow[] {
   const records = configMaps.map(parseRecord).sort((a, b) => a.number - b.number);
-  const { current, unrecorded } = mergeHistory(records, releases);
+  const current = findCurrent(records, releases);
   const recorded = records.map((record): ReleaseRow => {
-    const { id, status, author, ...facts } = record;
+    const { id, status, author, digest, ...facts } = record;
     const release = releases.find(({ metadata }) => metadata?.uid === id);
     return {
       ...facts,
       key: `record ${record.number}`,
       // Prefer the author that the gateway wrote into the Release: any editor of the namespace can change the record's ConfigMap.
       author: release?.spec.author?.username ?? author,
-      phase: release?.status?.phase === 'Cancelled' ? 'Cancelled' : readRecordPhase(status),
-      hasRecord: true,
+      phase: readRecordPhase(status, release && readPhase(release)),
+      hasRecord: digest !== '',
       isCurrent: record === current,
     };
   });
-  return [...recorded, ...unrecorded.map(describeRelease)].sort(compareReleaseNumbers).reverse();
+  return [...recorded, ...selectQueued(records, releases).map(describeRelease)].reverse();
 }
 
 function parseRecord({ data = {} }: ConfigMap) {
@@ -70,6 +70,7 @@ function parseRecord({ data = {} }: ConfigMap) {
     time,
     author,
     status,
+    digest: data['digest'],
     command,
     images,
     git: commit === undefined ? undefined : { commit, subject, isDirty: data['isDirty'] === 'true' },
@@ -77,7 +78,10 @@ function parseRecord({ data = {} }: ConfigMap) {
   };
 }
 
-function readRecordPhase(status: string | undefined): ReleaseRow['phase'] {
+/** @param phase of its Release, if that still exists */
+function readRecordPhase(status: string | undefined, phase: ReleasePhase | undefined): ReleaseRow['phase'] {
+  if (phase === 'Cancelled') return phase;
+  if (status === 'unfinished') return phase ?? 'Unfinished';
   if (status === 'deployed') return 'Deployed';
   return status === 'failed' ? 'Failed' : 'Unknown';
 }

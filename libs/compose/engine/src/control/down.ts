@@ -4,7 +4,7 @@ import { type Deletion, type Plan, type PlanFlags, runPlan } from '#plans';
 import { findDataAtRisk } from '../state/container-data';
 import { removeNamespaceIfEmpty } from '../state/namespace';
 import { hasPods, isClaim, type LiveObject, serviceOf, writtenDigest } from '../state/project-objects';
-import { listRecords } from '../state/records';
+import { listHistory } from '../state/records';
 import { deleteReleaseObjects, type LiveRelease } from '../state/release-objects';
 import { checkServiceNames } from '../state/replicas';
 import { describeClaimDeletions } from '../state/retained-data';
@@ -121,7 +121,7 @@ async function applyDown(session: Session, facts: DownFacts, { volumes = false }
   if (owned.length === 0) reporter.say(`Project ${objects.project} has nothing in the namespace ${objects.namespace}`);
   if (releases === undefined) await removeProject(session, removal);
   // Without these, the namespace may not exist, and could not take a Release.
-  else if (owned.length > 0 || releases.length > 0 || (await listRecords(objects)).length > 0) {
+  else if (owned.length > 0 || releases.length > 0 || (await listHistory(objects)).length > 0) {
     const command = ['down', ...(volumes ? ['--volumes'] : []), ...removal.named].join(' ');
     const own = await submitRemoval(session, command, removal, facts.cancelled);
     // All that the plan has seen were ahead in the queue, and have ended.

@@ -15,7 +15,7 @@ import {
   serviceOf,
   shownName,
 } from '../state/project-objects';
-import { deleteRecords, listRecords } from '../state/records';
+import { deleteRecords, listHistory } from '../state/records';
 import { type ApiSession } from '../state/session';
 import { checkWholePods, inStopOrder, selectRemovable, uses } from './removal';
 import { hasExited, listPods } from './workload-control';
@@ -57,7 +57,7 @@ export async function removeProject(
   await objects.remove(removable.filter((object) => !hasPods(object)));
   if (staying.length === 0 && removal.named.length === 0) {
     await deleteVersionHolds(objects);
-    const records = await listRecords(objects);
+    const records = await listHistory(objects);
     await deleteRecords(objects, records);
     if (records.length > 0) reporter.say(`Releases of ${objects.project} removed`);
   }

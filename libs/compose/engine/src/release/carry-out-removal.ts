@@ -3,7 +3,7 @@ import { findCurrent, type Removal } from '#compose/releases';
 import { errorMessage, formatTime } from '#machinery';
 import { removeProject } from '../control/remove-project';
 import { takeSnapshot } from '../control/snapshot';
-import { listRecords, readRecord } from '../state/records';
+import { gitStateOf, hasContent, listHistory, readRecord } from '../state/records';
 import { type ApiSession } from '../state/session';
 import { type StatusChange } from './journal';
 import { addRecord } from './record-release';
@@ -47,10 +47,11 @@ async function recordRemainder(
   { objects }: ApiSession,
   { id, author, spec }: Omit<ReleaseJob, 'content'>,
 ): Promise<number | undefined> {
-  const [now, records] = await Promise.all([takeSnapshot(objects), listRecords(objects)]);
-  const current = findCurrent(records);
-  if (current === undefined || (current.digest === now.digest && current.id !== id)) return undefined;
+  const [now, history] = await Promise.all([takeSnapshot(objects), listHistory(objects)]);
+  const current = findCurrent(history);
+  if (current === undefined || !hasContent(current)) return undefined;
+  if (current.digest === now.digest && current.id !== id) return undefined;
   const { dependencies } = await readRecord(objects, current);
-  const facts = { id, author, command: spec.command, dependencies };
-  return (await addRecord(objects, records, now, { ...facts, status: 'deployed' }))?.number;
+  const facts = { id, author, command: spec.command, ...gitStateOf(current), dependencies };
+  return (await addRecord(objects, history.filter(hasContent), now, { ...facts, status: 'deployed' }))?.number;
 }

@@ -5,7 +5,7 @@ import { loadProject } from '#compose';
 import { findCurrent, type ReleaseStatus } from '#compose/releases';
 import { Shop } from '../engine.fixture';
 import { ProjectObjects } from '../state/project-objects';
-import { listRecords, readRecord } from '../state/records';
+import { listHistory, listRecords, readRecord } from '../state/records';
 import { prepareUp } from '../up/prepare-up';
 import { carryOut } from './carry-out';
 import { Journal } from './journal';
@@ -91,6 +91,7 @@ it.each([
         const { objects } = shop.session();
         const records = await listRecords(objects);
         expect([records.length, findCurrent(records)?.number]).toEqual([2, serving]);
+        expect(await listHistory(objects)).toEqual(records);
         for (const record of records) await readRecord(objects, record);
       }),
       { numRuns: 40 },

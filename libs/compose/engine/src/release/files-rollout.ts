@@ -2,6 +2,7 @@
 import { resources, type Service } from '#api';
 import { type Manifest } from '#compose';
 import { pollUntil, UserError } from '#machinery';
+import { isPodReady } from '#pods';
 import { selectBlocking } from '../control/handover';
 import { listAwaited, recordedDependencies } from '../control/lifecycle';
 import { uses } from '../control/removal';
@@ -92,6 +93,7 @@ export async function openFilesRollout(
     removeLast: gone.filter((one) => !removeFirst.includes(one) && !oldSecrets.includes(one)),
     objects: content.objects,
     services,
+    planned: content.services.map((one) => convergence.preview(one)),
     goal: goalOf(flags),
     async prepare() {
       const claims = existing.filter(({ metadata }) => content.renewedClaims.includes(metadata?.uid ?? ''));
@@ -168,6 +170,11 @@ async function checkLoadBalancers(
     const problem = `the ports of ${serviceOf(planned)} are not published`;
     observer.endWaiting();
     if (event) throw new UserError(`${problem}: ${reporter.escape(event.message ?? '')}; choose other ports`);
-    reporter.note(undefined, `${problem} yet, because service/${key.name} has no address`);
+    // With the policy Local, only nodes with a ready pod give their address.
+    const pods = await objects.list(resources.pods);
+    if (pods.some((pod) => serviceOf(pod) === serviceOf(planned) && isPodReady(pod)))
+      throw new UserError(
+        `${problem}, because service/${key.name} has no address; see nestor why service/${key.name} -n ${key.namespace}`,
+      );
   }
 }

@@ -1,15 +1,15 @@
-import { compareReleaseNumbers, mergeHistory, type ReleaseStatus, shortAuthorName } from '#compose/releases';
+import { findCurrent, type ReleaseStatus, selectQueued, shortAuthorName } from '#compose/releases';
 import { ignoring } from '#machinery';
 import { type ProjectObjects } from '../state/project-objects';
-import { listRecords, type ReleaseRecord } from '../state/records';
+import { listHistory, type ReleaseRecord } from '../state/records';
 import { listReleaseObjects } from '../state/release-objects';
 
 export interface ListedRelease extends Omit<ReleaseRecord, 'number' | 'status' | 'id' | 'returnedDigest'> {
-  /** Absent for a release that waits, or that has ended without a record. */
+  /** Absent for a release that waits, and for a removal until it has ended. */
   readonly number?: number;
   /** The name of its Release. Absent if the cluster has none for it. */
   readonly name?: string;
-  /** `deployed`, `failed`, or another phase of a Release in lower case. */
+  /** `deployed`, `failed`, `unfinished`, or the phase of its Release in lower case, if that says more. */
   readonly status: string;
   /** Whether this is the release that serves. */
   readonly isCurrent: boolean;
@@ -19,24 +19,25 @@ export interface ListedRelease extends Omit<ReleaseRecord, 'number' | 'status' |
   readonly snapshots?: ReleaseStatus['snapshots'];
 }
 
-/** The releases by their numbers, and then those that have none. */
+/** The history, and then the queue. */
 export async function listReleases(objects: ProjectObjects): Promise<ListedRelease[]> {
   const [records, releases = []] = await Promise.all([
-    listRecords(objects),
+    listHistory(objects),
     ignoring(listReleaseObjects(objects), 'Forbidden'),
   ]);
-  const { current, unrecorded } = mergeHistory(records, releases);
+  const current = findCurrent(records, releases);
   const recorded = records.map((record): ListedRelease => {
     const { id, returnedDigest: _, ...facts } = record;
     const release = releases.find(({ metadata }) => metadata?.uid === id);
     // Prefer the author that the gateway wrote into the Release: any editor of the namespace can change the record's ConfigMap.
     const author = release?.spec.author?.username ?? facts.author;
     const { phase, failure, snapshots } = release?.status ?? {};
-    const status = phase === 'Cancelled' ? 'cancelled' : facts.status;
+    const saysMore = phase !== undefined && (phase === 'Cancelled' || facts.status === 'unfinished');
+    const status = saysMore ? phase.toLowerCase() : facts.status;
     const name = release?.metadata?.name;
     return { ...facts, author, status, name, isCurrent: record === current, failure, snapshots };
   });
-  const others = unrecorded.map(({ metadata, spec, status }): ListedRelease => ({
+  const queued = selectQueued(records, releases).map(({ metadata, spec, status }): ListedRelease => ({
     number: status?.number,
     name: metadata?.name,
     time: metadata?.creationTimestamp ?? '',
@@ -47,10 +48,8 @@ export async function listReleases(objects: ProjectObjects): Promise<ListedRelea
     digest: '',
     ...spec.git,
     isCurrent: false,
-    failure: status?.failure,
-    snapshots: status?.snapshots,
   }));
-  return [...recorded, ...others].sort(compareReleaseNumbers);
+  return [...recorded, ...queued];
 }
 
 /** The rows of `nestor compose releases`, with their heading. Scripts read the first four columns, and the images at the end. */

@@ -6,7 +6,14 @@ import { servicesIn } from '../control/removal';
 import { type Snapshot } from '../control/snapshot';
 import { withRunningDigests } from '../state/image-facts';
 import { hasPods, isWorkload, type ProjectObjects, serviceOf, writtenDigest } from '../state/project-objects';
-import { createRecord, deleteRecords, type RecordContent, type ReleaseRecord } from '../state/records';
+import {
+  createRecord,
+  deleteRecords,
+  type HistoryEntry,
+  listHistory,
+  type RecordContent,
+  type ReleaseRecord,
+} from '../state/records';
 import { contradictsPins } from '../state/revisions';
 import { type LiveWorkload, serviceStateOf } from '../state/service-state';
 import { describeLimits } from '../state/target';
@@ -18,42 +25,57 @@ const KEPT_RELEASES = 10;
 const KEPT_DEPLOYED = 2;
 
 export type RecordFacts = Omit<ReleaseRecord, 'number' | 'time' | 'images' | 'digest'> &
-  Pick<RecordContent, 'dependencies'> & {
-    /** The number under which the release has run. A command of version 0.3.0 may have taken it meanwhile. */
-    readonly number?: number;
-  };
+  Pick<RecordContent, 'dependencies'>;
 
 /**
- * A second call with the same `id` finds the record of the first.
- * @param earlier all records
+ * Completes the record that was reserved for the `id`, or adds one. A second call with the same `id` finds the record of the first.
+ * @param earlier all records with content
  * @returns undefined if the project has no services
  */
 export async function addRecord(
   objects: ProjectObjects,
   earlier: readonly ReleaseRecord[],
   snapshot: Snapshot,
-  { dependencies, number = 0, ...facts }: RecordFacts,
+  { dependencies, ...facts }: RecordFacts,
 ): Promise<ReleaseRecord | undefined> {
   const manifests = snapshot.manifests.map((one) => (isWorkload(one) ? withRunningDigests(one, snapshot.pods) : one));
   const workloads = manifests.filter((one) => hasPods(one) && servicesIn(one).length > 0);
   if (workloads.length === 0) return undefined;
   const begun = earlier.find(({ id }) => id !== undefined && id === facts.id);
   if (begun !== undefined) return begun;
+  const history = await listHistory(objects);
+  const reserved = history.find(({ id }) => id !== undefined && id === facts.id);
   const record = {
     ...facts,
-    number: Math.max(number, nextNumber(earlier)),
+    number: reserved?.number ?? nextNumber(history),
     time: formatTime(objects.clock.now()),
     images: formatServiceImages(workloads),
     digest: snapshot.digest,
   };
   const earlierSecrets = await readSecretHistory(objects, earlier);
   await createRecord(objects, record, { manifests, dependencies, earlierSecrets });
-  await pruneRecords(objects, [...earlier, record]);
+  await pruneRecords(objects, [...history.filter((one) => one !== reserved), record]);
   return record;
 }
 
-export function nextNumber(earlier: readonly { readonly number?: number }[]): number {
-  return Math.max(0, ...earlier.map(({ number = 0 }) => number)) + 1;
+/** Puts a release into the history as `unfinished`, and resolves with its number. A second call with the same `id` finds the first. */
+export async function reserveRecord(
+  objects: ProjectObjects,
+  facts: Omit<HistoryEntry, 'number' | 'time' | 'status' | 'digest'>,
+): Promise<number> {
+  const history = await listHistory(objects);
+  const reserved = history.find(({ id }) => id === facts.id);
+  if (reserved !== undefined) return reserved.number;
+  // Releases that are cut off prune nothing.
+  if (history.at(-1)?.digest === '') await pruneRecords(objects, history);
+  const number = nextNumber(history);
+  const time = formatTime(objects.clock.now());
+  await createRecord(objects, { ...facts, number, time, status: 'unfinished', digest: '' });
+  return number;
+}
+
+function nextNumber(history: readonly HistoryEntry[]): number {
+  return Math.max(0, ...history.map(({ number }) => number)) + 1;
 }
 
 /** A line for each service. */
@@ -93,7 +115,7 @@ export function judge({ clock }: ProjectObjects, { owned, pods }: Snapshot): Rel
 }
 
 /** Records take about a tenth of a small quota, so that they leave room for the services. */
-async function pruneRecords(objects: ProjectObjects, records: readonly ReleaseRecord[]): Promise<void> {
+async function pruneRecords(objects: ProjectObjects, records: readonly HistoryEntry[]): Promise<void> {
   const shares = (await describeLimits(objects)).quotas
     .flatMap(({ spec }) => Object.entries(spec?.hard ?? {}))
     .filter(([name]) => /^(count\/)?(secrets|configmaps)$/.test(name))

@@ -151,12 +151,19 @@ async function createRelease(objects: ProjectObjects, submission: Submission): P
 
 async function carryOutHere(
   session: Session,
-  { command, git, content, around = (work) => work() }: Submission,
+  { command, git, images, content, around = (work) => work() }: Submission,
 ): Promise<ReleaseStatus> {
   const author = await readUsername(session.objects);
   const journal = new Journal();
   await around(() =>
-    carryOut(session, { id: randomUUID(), spec: { command, git }, author, content, journal, isTemporary: isOutage }),
+    carryOut(session, {
+      id: randomUUID(),
+      spec: { command, git, images },
+      author,
+      content,
+      journal,
+      isTemporary: isOutage,
+    }),
   );
   return journal.status;
 }

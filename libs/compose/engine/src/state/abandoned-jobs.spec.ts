@@ -21,7 +21,8 @@ describe('a Job is abandoned', () => {
   it('if its release has failed, and could not write a record', () => {
     const failed = release('first', { phase: 'Failed' });
     expect(isAbandoned(job, [failed], [])).toBe(true);
-    expect(isAbandoned(job, [failed], [{ id: 'first' }])).toBe(false);
+    expect(isAbandoned(job, [failed], [{ id: 'first', status: 'unfinished' }])).toBe(true);
+    expect(isAbandoned(job, [failed], [{ id: 'first', status: 'failed' }])).toBe(false);
   });
 
   it('until a later release has deployed its service', () => {

@@ -1,6 +1,6 @@
 import { labelValue } from '#compose';
 import { type LiveObject, serviceOf } from './project-objects';
-import { type ReleaseRecord } from './records';
+import { type HistoryEntry } from './records';
 import { type LiveRelease } from './release-objects';
 import { hasStamp } from './revisions';
 
@@ -12,13 +12,14 @@ import { hasStamp } from './revisions';
 export function isAbandoned(
   job: LiveObject,
   releases: readonly LiveRelease[],
-  records: readonly Pick<ReleaseRecord, 'id'>[],
+  history: readonly Pick<HistoryEntry, 'id' | 'status'>[],
 ): boolean {
   const index = releases.findIndex(({ metadata }) => hasStamp(job, metadata?.uid));
   const { metadata, status } = releases[index] ?? {};
   const service = serviceOf(job) ?? '';
-  const lacksRecord = status?.number !== undefined && !records.some(({ id }) => id === metadata?.uid);
-  const hasStoppedHalfway = status?.phase === 'Interrupted' || (status?.phase === 'Failed' && lacksRecord);
+  const hasOutcome = history.some((one) => one.id === metadata?.uid && one.status !== 'unfinished');
+  const lacksOutcome = status?.number !== undefined && !hasOutcome;
+  const hasStoppedHalfway = status?.phase === 'Interrupted' || (status?.phase === 'Failed' && lacksOutcome);
   if (!hasStoppedHalfway || status.workers?.includes(service)) return false;
   // A later release keeps an unchanged running Job, so the Job's `started-by` annotation still names the earlier release.
   return !releases.slice(index + 1).some((later) => hasDeployed(later, service));
