@@ -1,6 +1,7 @@
 import { type ObjectClient } from '#client';
 import { isFinished, type Release, releases } from '#compose/releases';
 import { keyOf, type Stored } from '#machinery';
+import { nameRisk } from '#plans';
 import { Shop } from './engine.fixture';
 import { continueRelease } from './release/continue-release';
 import { ProjectObjects } from './state/project-objects';
@@ -24,6 +25,12 @@ export class ShopOnServers extends Shop {
   /** Resolves when a command has created the next Release. */
   nextSubmission(): Promise<void> {
     return new Promise((resolve) => (this.onSubmit = resolve));
+  }
+
+  /** Its nodes read no images, so this accepts that risk. */
+  override up(content: { services: Record<string, { image: string }> }, flags: Parameters<Shop['up']>[1] = {}) {
+    const accept = Object.values(content.services).map(({ image }) => nameRisk('unread-image', image));
+    return super.up(content, { accept, ...flags });
   }
 
   override open(...call: Parameters<Shop['open']>): Session {
@@ -53,7 +60,7 @@ export class ShopOnServers extends Shop {
   }
 
   private enqueue(key: string, { client, clock }: Pick<ProjectObjects, 'client' | 'clock'>): void {
-    const author = { username: 'ann', groups: [] };
+    const author = { username: this.user, groups: [] };
     const submittedAt = new Date(clock.now() + this.submitted++).toISOString();
     this.api.edit(releases, key, (release) => {
       Object.assign(release.spec, { author, submittedAt });

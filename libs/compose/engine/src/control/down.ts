@@ -9,6 +9,7 @@ import { deleteReleaseObjects, type LiveRelease } from '../state/release-objects
 import { checkServiceNames } from '../state/replicas';
 import { describeClaimDeletions } from '../state/retained-data';
 import { describeProject, planDialog, type Session } from '../state/session';
+import { findDeletionRisks } from './directory-risks';
 import { formatServices, isDeclared, selectClaims, uses } from './removal';
 import { findQueue, nameClaims, submitRemoval } from './removal-release';
 import { describeUse, divideProject, listNamespacePods, removeProject } from './remove-project';
@@ -42,7 +43,7 @@ interface DownFacts {
 export function down(session: Session, named: readonly string[], options: DownOptions): Promise<void> {
   return runPlan(planDialog(session), options, {
     collect: () => collectDown(session, named, options),
-    plan: (facts) => planDown(describeProject(session), facts),
+    plan: (facts) => planDown(session, facts),
     apply: (_, facts) => applyDown(session, facts, options),
     isQuiet: true,
   });
@@ -91,7 +92,7 @@ async function withoutUsedClaims(
   return claims.filter((claim) => ![...staying, ...foreign].some((user) => uses(user, claim)));
 }
 
-function planDown(project: string, { cancelled, removable, inContainers, selected, doomed }: DownFacts): Plan {
+function planDown(session: Session, { cancelled, removable, inContainers, selected, doomed }: DownFacts): Plan {
   const workloads = removable.filter(hasPods);
   const deletes = [
     ...inContainers.map(([service, paths]) => ({
@@ -103,10 +104,11 @@ function planDown(project: string, { cancelled, removable, inContainers, selecte
   return {
     kind: 'down',
     lines: [
-      `This removes ${services} of ${project}. With its last service, a project loses its releases.`,
+      `This removes ${services} of ${describeProject(session)}. With its last service, a project loses its releases.`,
       ...cancelled.map((release) => `It first cancels ${describeRelease(release)}.`),
     ],
     deletes,
+    risks: findDeletionRisks(session, [...removable, ...doomed.keys()]),
     keeps: selected.filter((claim) => !doomed.has(claim)).map(({ metadata }) => `the volume ${metadata?.name}`),
     // The digest changes when somebody deploys the service again.
     reliesOn: [...workloads, ...doomed.keys()].map((object) => [object.metadata?.uid, writtenDigest(object)]),
