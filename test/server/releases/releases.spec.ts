@@ -95,7 +95,7 @@ describe('releases on a server', () => {
 
   it('replaces a migration that hangs, and cancels a release', async () => {
     const hanging = lab.start('ann', 'up', withMigration('five', untilReleased('five')));
-    await hanging.printed(/migrate of an earlier release is still running[^]*Service migrate is running/);
+    await hanging.printed(/Waiting for migrate of an earlier release/);
     const successor = lab.start('ann', 'up --replace', withMigration('six', untilReleased('six')));
     await successor.printed(/Service migrate is running/);
     expect([await hanging.exitCode, hanging.output]).toEqual([
