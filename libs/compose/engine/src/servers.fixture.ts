@@ -27,9 +27,9 @@ export class ShopOnServers extends Shop {
     return new Promise((resolve) => (this.onSubmit = resolve));
   }
 
-  /** Its nodes read no images, so this accepts that risk. */
-  override up(content: { services: Record<string, { image: string }> }, flags: Parameters<Shop['up']>[1] = {}) {
-    const accept = Object.values(content.services).map(({ image }) => nameRisk('unread-image', image));
+  /** Its nodes read no images, so this accepts that risk for the images that are named like their services. */
+  override up(content: { services: object }, flags: Parameters<Shop['up']>[1] = {}) {
+    const accept = Object.keys(content.services).map((name) => nameRisk('unread-image', name));
     return super.up(content, { accept, ...flags });
   }
 

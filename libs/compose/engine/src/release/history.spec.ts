@@ -46,11 +46,11 @@ describe('on servers', () => {
   });
 
   it('has a failure that changed nothing, also when its Release is gone', async () => {
-    shop.api.failNext('update', resources.deployments, fullQuota);
     const resume = shop.holdQueue();
     const submitted = shop.nextSubmission();
     const failing = shop.up(version(2)).catch((error: unknown) => error);
-    await Promise.race([submitted, failing]);
+    await submitted;
+    shop.api.failNext('update', resources.deployments, fullQuota);
     resume();
     expect(await failing).toMatchObject({ outcome: { phase: 'Failed', number: 2 } });
     for (const { metadata } of shop.api.list(releases)) shop.api.remove(releases, `shop/${metadata?.name}`);
