@@ -17,6 +17,7 @@ import { partsRoute } from '../../extensions/problems/parts-route';
 import { ProblemFinder } from '../../extensions/problems/problem-finder';
 import { problemsRoute } from '../../extensions/problems/problems-route';
 import { DashboardProxy } from '../../extensions/proxy/dashboard-proxy';
+import { siteRoute } from '../../extensions/proxy/site-route';
 import { ChangeLog } from '../../storage/changes/change-log';
 import { changesRoute } from '../../storage/changes/changes-route';
 import { SubscriberApi } from '../subscribers/subscriber-api';
@@ -75,6 +76,7 @@ export class PathHandler {
       dashboard.route,
       problemsRoute(problems, authorizer, clock),
       partsRoute(parts, authorizer),
+      siteRoute(table, authorizer),
       ...(bus === undefined
         ? []
         : [busCredentialsRoute({ ...bus, groupsOf, authorizer, table, roles: config.roles, clock })]),

@@ -2,6 +2,7 @@ import { Injectable } from '@nestjs/common';
 import { busCredentialsPath, busObjectsPath, busReplayPath } from '#bus';
 import { partsPath, replicaStatePath } from '#bus/usage';
 import { problemsPath } from '#diagnosis';
+import { siteRecordsPath, siteVisitPath } from '#inspection/sites';
 import { type Attributes, type Authorizer, type Verdict } from './attributes';
 import { NodeAuthorizer } from './node/node-authorizer';
 import { RbacAuthorizer } from './rbac-authorizer';
@@ -15,6 +16,8 @@ const selfCheckingPaths = [
   problemsPath,
   partsPath,
   replicaStatePath,
+  siteRecordsPath,
+  siteVisitPath,
 ];
 
 /**

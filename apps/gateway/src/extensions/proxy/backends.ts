@@ -190,7 +190,7 @@ function assertProxyable(ip: string): void {
   if (!isProxyable(ip)) throw badRequest('address not allowed');
 }
 
-function isProxyable(ip: string): boolean {
+export function isProxyable(ip: string): boolean {
   // Converts IPv4-mapped addresses, which would hide the range.
   return ipaddr.isValid(ip) && !forbiddenRanges.has(ipaddr.process(ip).range());
 }

@@ -4,6 +4,9 @@ const remarks: Readonly<Record<Site['state'], string>> = {
   ready: '',
   pending: ' (its certificate is being ordered)',
   blocked: ' (not reachable yet)',
+  unresponsive: ' (does not respond)',
+  unvisited: ' (has its certificate; neither this machine nor the cluster could request it)',
+  stopped: ' (its service has no replicas)',
   unknown: ' (has its certificate; DNS was not checked)',
 };
 
@@ -24,11 +27,10 @@ export async function formatSites({
   const open = sites.find(({ state }) => state === 'blocked') ?? sites.find(({ state }) => state === 'pending');
   if (open !== undefined) {
     const purpose = open.state === 'blocked' ? 'After the correction, get' : 'Wait for';
-    lines.push(
-      `${purpose} the certificate with: nestor compose up`,
-      `Check the site with: nestor why https://${open.host} -n ${namespace}`,
-    );
+    lines.push(`${purpose} the certificate with: nestor compose up`);
   }
+  const suspect = sites.find(({ state }) => state === 'unresponsive') ?? open;
+  if (suspect !== undefined) lines.push(`Check the site with: nestor why https://${suspect.host} -n ${namespace}`);
   for (const domain of domains) {
     const state = sites.find(({ host }) => host === domain)?.state ?? 'ready';
     lines.push(`Domain: https://${domain}${remarks[state]}`);

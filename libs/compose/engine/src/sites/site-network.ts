@@ -1,10 +1,16 @@
 import { type X509Certificate } from 'node:crypto';
-import dns from 'node:dns/promises';
-import { connect } from 'node:tls';
-import { systemClock, withTimeout } from '#machinery';
-
-const LOOKUP_MS = 5000;
-const HANDSHAKE_MS = 5000;
+import { withQuery } from '#client';
+import {
+  lookUpHost,
+  readCertificate,
+  type SiteRecords,
+  siteRecordsPath,
+  type SiteVisit,
+  siteVisitPath,
+  visitSite,
+} from '#inspection/sites';
+import { ignoring } from '#machinery';
+import { type ProjectObjects } from '../state/project-objects';
 
 /** What a visitor on this machine finds of a site. */
 export interface SiteNetwork {
@@ -12,29 +18,27 @@ export interface SiteNetwork {
   lookUp(host: string): Promise<string[]>;
   /** The certificate that port 443 of `address` presents for `host`, unverified. Undefined if no TLS handshake succeeds. */
   readCertificate(host: string, address: string): Promise<X509Certificate | undefined>;
+  visit(host: string, address: string): Promise<SiteVisit>;
 }
 
-export const machineNetwork: SiteNetwork = {
-  async lookUp(host) {
-    const tooLate = (): Error => new Error(`the resolver has not responded for ${LOOKUP_MS / 1000} s`);
-    try {
-      const found = await withTimeout(systemClock, LOOKUP_MS, dns.lookup(host, { all: true }), tooLate);
-      return [...new Set(found.map(({ address }) => address))].sort();
-    } catch (error) {
-      if (['ENOTFOUND', 'ENODATA'].includes((error as NodeJS.ErrnoException).code ?? '')) return [];
-      throw error;
-    }
-  },
+export const machineNetwork: SiteNetwork = { lookUp: lookUpHost, readCertificate, visit: visitSite };
 
-  readCertificate: (servername, host) =>
-    new Promise((resolve) => {
-      // Nothing is sent, and the caller compares the certificate. This machine need not trust the cluster's CA.
-      const socket = connect({ host, port: 443, servername, rejectUnauthorized: false, timeout: HANDSHAKE_MS });
-      const end = (certificate?: X509Certificate): void => {
-        resolve(certificate);
-        socket.destroy();
-      };
-      socket.once('secureConnect', () => end(socket.getPeerX509Certificate()));
-      for (const event of ['error', 'timeout', 'close']) socket.on(event, () => end());
-    }),
-};
+/** What the cluster's resolver finds. Undefined if the cluster cannot be asked. */
+export function readRecordsInCluster(objects: ProjectObjects, host: string): Promise<SiteRecords | undefined> {
+  return askCluster(objects, siteRecordsPath, host);
+}
+
+/** What the cluster's ingress responds. Undefined if the cluster cannot be asked. */
+export function visitInCluster(objects: ProjectObjects, host: string): Promise<SiteVisit | undefined> {
+  return askCluster(objects, siteVisitPath, host);
+}
+
+/** Earlier versions and upstream Kubernetes lack these paths, and forbid unknown paths to all but administrators. */
+async function askCluster<T>(
+  { client, namespace }: ProjectObjects,
+  path: string,
+  host: string,
+): Promise<T | undefined> {
+  const request = client.raw({ method: 'GET', path: withQuery(path, { namespace, host }) });
+  return (await ignoring(request, 'NotFound', 'Forbidden')) as T | undefined;
+}

@@ -23,6 +23,8 @@ export type Change = 'created' | 'updated' | 'unchanged';
 export const digestAnnotation = workloadAnnotations.digest;
 /** On each object: digests of the names of the Compose files that `up` was given, with commas between them. */
 export const originAnnotation = 'compose.nestor.dev/declared-in';
+/** On an Ingress: its hosts that an `up` has seen working, with commas between them. It outlasts updates. */
+export const servedHostsAnnotation = 'compose.nestor.dev/served-hosts';
 const STATE_LIMIT_MS = 10 * 60_000;
 export const POLL_MS = 200;
 /** Most waits end within this time, such as for a new claim's volume. */
@@ -191,7 +193,7 @@ export class ProjectObjects {
     const isImmutable = ['Job', 'Pod'].includes(manifest.kind) || isHeadless(live) !== isHeadless(manifest);
     if (live !== undefined && isImmutable) await this.remove([live]);
     if (live === undefined || isImmutable) await this.client.create(resource, manifest);
-    else await this.client.update(resource, manifest);
+    else await this.client.update(resource, withServedHosts(manifest, live));
     return live === undefined ? 'created' : 'updated';
   }
 
@@ -288,6 +290,13 @@ function checkSameVolume(live: LiveObject, manifest: Manifest): void {
   throw new UserError(
     `the volume ${stored} has the class ${storedClass}, which cannot change to ${wantedClass}; ${remedy}`,
   );
+}
+
+function withServedHosts(manifest: Manifest, live: LiveObject): Manifest {
+  const hosts = live.metadata?.annotations?.[servedHostsAnnotation];
+  if (hosts === undefined) return manifest;
+  const annotations = { ...manifest.metadata.annotations, [servedHostsAnnotation]: hosts };
+  return { ...manifest, metadata: { ...manifest.metadata, annotations } };
 }
 
 function isHeadless(object: object | undefined): boolean {
