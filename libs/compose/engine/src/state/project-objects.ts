@@ -1,19 +1,20 @@
-import { type CronJob, type Job, type PersistentVolumeClaim, type Resource, resources, type Service } from '#api';
+import { type CronJob, type Job, type Resource, resources, type Service } from '#api';
 import { type ObjectClient } from '#client';
-import { digestOf, labelValue, type Manifest, objectId, projectLabel, serviceLabel, volumeAnnotation } from '#compose';
+import { digestOf, labelValue, type Manifest, projectLabel, serviceLabel, volumeAnnotation } from '#compose';
 import { workloadAnnotations } from '#compose/releases';
 import {
   type Clock,
   type DeepReadonly,
   formatDuration,
+  hasReason,
   ignoring,
   jsonEquals,
-  keyOf,
   type KubernetesObject,
   pollUntil,
   UserError,
 } from '#machinery';
 import { adoptedAnnotation } from '#volumes';
+import { checkClaimChange, checkSameVolume, isLargeEnough, patchClaim, refuseGrowth } from './claim-changes';
 import { annotateDirectory, type WorkingDirectory } from './working-directory';
 
 export type LiveObject = DeepReadonly<KubernetesObject> & { readonly kind: string };
@@ -27,6 +28,7 @@ export const originAnnotation = 'compose.nestor.dev/declared-in';
 export const servedHostsAnnotation = 'compose.nestor.dev/served-hosts';
 const STATE_LIMIT_MS = 10 * 60_000;
 export const POLL_MS = 200;
+const GROWTH_WAIT = { timeoutMs: 60_000, intervalMs: POLL_MS };
 /** Most waits end within this time, such as for a new claim's volume. */
 const FIRST_POLLS = { timeoutMs: 200, intervalMs: 25 };
 
@@ -150,14 +152,14 @@ export class ProjectObjects {
   async check(manifest: Manifest): Promise<void> {
     const live = await this.findOwn(manifest);
     if (live === undefined) await this.client.create(resourceOf(manifest), manifest, { dryRun: true });
-    else if (isClaim(manifest)) checkSameVolume(live, manifest);
+    else if (isClaim(manifest)) await this.checkClaim(live, manifest);
     else if (isCurrent(live, manifest)) return;
     else if (manifest.kind !== 'Job') await this.client.update(resourceOf(manifest), manifest, { dryRun: true });
     else await ignoring(this.client.create(resourceOf(manifest), manifest, { dryRun: true }), 'AlreadyExists');
   }
 
   /**
-   * Creates or replaces an object, unless it is as `up` has last written it. Claims are never replaced. Server-side apply is of no use
+   * Creates or replaces an object, unless it is as `up` has last written it. A claim is changed in place. Server-side apply is of no use
    * here, because it refuses a port that is published twice.
    * @param forced what to write even if nothing has changed. Later calls still compare with `manifest`
    */
@@ -166,12 +168,14 @@ export class ProjectObjects {
     const live = await this.findOwn(manifest);
     const origin = { [originAnnotation]: this.origin.join() };
     const written = { ...origin, ...annotateDirectory(this.directory), [digestAnnotation]: digestOf(manifest) };
-    if (live !== undefined && isAdoptable(live)) {
-      const annotations = { ...manifest.metadata.annotations, ...written };
-      await this.patch(live, { metadata: { labels: manifest.metadata.labels, annotations } });
+    if (live !== undefined && isClaim(live) && !isCurrent(live, manifest)) {
+      // The data stays that of the directory which has created it.
+      const annotations = isAdoptable(live) ? written : { ...origin, [digestAnnotation]: digestOf(manifest) };
+      await this.patch(live, patchClaim(live, manifest, annotations));
+      if (!isLargeEnough(live, manifest)) await this.waitForGrowth(live, manifest);
       return 'updated';
     }
-    if (live !== undefined && (isClaim(live) || (forced === undefined && isCurrent(live, manifest)))) {
+    if (live !== undefined && (isClaim(live) || forced === undefined) && isCurrent(live, manifest)) {
       const key = { namespace: this.namespace, name: manifest.metadata.name };
       if (!this.isFromTheseFiles(live))
         await this.client.patch(resource, key, 'merge', { metadata: { annotations: origin } });
@@ -185,6 +189,29 @@ export class ProjectObjects {
   /** Creates or replaces an object that already has the annotations of an `apply`. */
   async write(manifest: Manifest): Promise<Change> {
     return this.replace(await this.findOwn(manifest), manifest);
+  }
+
+  private async checkClaim(live: LiveObject, manifest: Manifest): Promise<void> {
+    if (!isAdoptable(live)) checkSameVolume(live, manifest);
+    checkClaimChange(live, manifest);
+    if (isLargeEnough(live, manifest)) return;
+    const key = { namespace: this.namespace, name: manifest.metadata.name };
+    try {
+      await this.client.patch(resourceOf(live), key, 'merge', patchClaim(live, manifest, {}), { dryRun: true });
+    } catch (error) {
+      throw hasReason(error, 'Forbidden', 'Invalid') ? refuseGrowth(live, manifest, error.message) : error;
+    }
+  }
+
+  /** The API accepts a size for which the disks have no room. Only an event says so. */
+  private async waitForGrowth(live: LiveObject, manifest: Manifest): Promise<void> {
+    const hasGrown = async (): Promise<boolean> =>
+      isLargeEnough((await this.find(live.kind, manifest.metadata.name)) ?? live, manifest);
+    if (await pollUntil(this.clock, GROWTH_WAIT, hasGrown)) return;
+    const { items } = await this.client.list(resources.events, { namespace: this.namespace });
+    const event = items.findLast((one) => one.involvedObject.uid === live.metadata?.uid && one.type === 'Warning');
+    const timeout = `its storage has not expanded it within ${formatDuration(GROWTH_WAIT.timeoutMs)}`;
+    throw refuseGrowth(live, manifest, event?.message ?? timeout);
   }
 
   private async replace(live: LiveObject | undefined, manifest: Manifest): Promise<Change> {
@@ -262,6 +289,7 @@ export function writtenDigest({ metadata }: LiveObject): string | undefined {
 export function isCurrent(live: LiveObject, manifest: Manifest): boolean {
   const replicasOf = (object: object): unknown => (object as { spec?: { replicas?: number } }).spec?.replicas;
   const isSame = writtenDigest(live) === digestOf(manifest);
+  if (isClaim(live)) return isSame && isLargeEnough(live, manifest);
   const isSuspended = isScheduled(live) && (live as DeepReadonly<CronJob>).spec?.suspend === true;
   const [liveSelector, selector] = [live, manifest].map((one) => (one as Service).spec?.selector);
   const hasEditedSelector = live.kind === 'Service' && !jsonEquals(liveSelector, selector);
@@ -271,25 +299,6 @@ export function isCurrent(live: LiveObject, manifest: Manifest): boolean {
 function isAdoptable(live: LiveObject): boolean {
   const { labels = {}, annotations = {} } = live.metadata ?? {};
   return isClaim(live) && adoptedAnnotation in annotations && !(projectLabel in labels);
-}
-
-/** `my_data` and `my-data` have the same claim name, and must not get each other's data. */
-function checkSameVolume(live: LiveObject, manifest: Manifest): void {
-  const [stored, wanted] = [live, manifest].map(({ metadata }) => metadata?.annotations?.[volumeAnnotation]);
-  if (stored !== wanted && !isAdoptable(live))
-    throw new UserError(`${objectId(live)} has the data of the volume ${stored}; give ${wanted} another name`);
-  const [storedClass, wantedClass] = [live, manifest].map(
-    (one) => (one as PersistentVolumeClaim).spec?.storageClassName,
-  );
-  if (wantedClass === undefined || wantedClass === storedClass) return;
-  // The servers create the classes `replicated` and `replicated-failover`. A team's member may not read which driver a class has.
-  const canMigrate = storedClass === 'local-path' && wantedClass.startsWith('replicated');
-  const remedy = canMigrate
-    ? `stop its services with nestor compose stop, and have an administrator run: nestor volume migrate ${keyOf(live)} --class ${wantedClass}`
-    : 'give the volume another name in the file, and copy its data there with nestor compose cp';
-  throw new UserError(
-    `the volume ${stored} has the class ${storedClass}, which cannot change to ${wantedClass}; ${remedy}`,
-  );
 }
 
 function withServedHosts(manifest: Manifest, live: LiveObject): Manifest {
