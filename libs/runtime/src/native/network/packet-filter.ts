@@ -82,7 +82,8 @@ function tableOf(
     '  }',
     '  chain prerouting {',
     '    type nat hook prerouting priority dstnat; policy accept;',
-    '    jump ports',
+    // A neighbour on the link can address a packet to 127.0.0.1, and translating it would come before the kernel drops it.
+    name === 'ip' ? '    ip daddr != 127.0.0.0/8 jump ports' : '    jump ports',
     '  }',
     '  chain output {',
     '    type nat hook output priority -100; policy accept;',
