@@ -60,9 +60,7 @@ export function findKeptPort(context: ServiceContext, port: Port): OpenPort | un
 }
 
 function findUnmarked({ target, name }: ServiceContext, port: string): OpenPort | undefined {
-  return (target.unmarkedPorts as readonly OpenPort[] | undefined)?.find(
-    (one) => one.service === labelValue(name) && one.port === port,
-  );
+  return target.unmarkedPorts?.find((one) => one.service === labelValue(name) && one.port === port);
 }
 
 /** Whether the port gets a number on the nodes. A port of the loopback address needs no mark, because no other machine reaches it. */

@@ -30,6 +30,7 @@ export async function describeTarget({ client, local }: Cluster, namespace: stri
     isSimulated: runtimes.includes('fake'),
     lacksRuntime: runtimes.length > 0 && runtimes.every((name) => name === 'unknown'),
     hasKubelets: isUpstream || nodes.some(runsKubelet),
+    hasSeveralNodes: nodes.length > 1,
     isServer: local?.isServer,
     local: local && machine,
   };
