@@ -14,7 +14,7 @@ import {
   strandedSnapshots,
   volumeArgument,
 } from '#volumes/replicated';
-import { type Problem, type ProblemId } from './problem';
+import { type ObjectName, type Problem, type ProblemId } from './problem';
 import { createProblem, type ProblemDetails } from './create-problem';
 import { quote } from './evidence';
 import { claimDataRef, claimRef } from './subjects';
@@ -40,10 +40,19 @@ export interface VolumeSurroundings {
 
 const MAX_HEALTHY_AGE_MS = 60_000;
 const FULL_SHARE = 0.95;
+const MIB = 2 ** 20;
 
 /** The problems of a replicated volume, the most serious first. The volume of a deleted claim has none. */
 export function findVolumeProblems(volume: ReplicatedVolume, surroundings: VolumeSurroundings): VolumeProblem[] {
   return volume.spec.deletedAt === undefined ? new VolumeInspection(volume, surroundings).findProblems() : [];
+}
+
+/** The parameters of the step that doubles a claim of this size. */
+export function describeGrowth({ namespace = '', name }: ObjectName, bytes: number) {
+  const mebibytes = Math.ceil((2 * bytes) / MIB);
+  const newSize = mebibytes % 1024 === 0 ? `${mebibytes / 1024}Gi` : `${mebibytes}Mi`;
+  const patch = JSON.stringify({ spec: { resources: { requests: { storage: newSize } } } });
+  return { namespace, claim: name, newSize, patch };
 }
 
 /** The texts have times instead of ages, so that a claim's condition is not rewritten while a problem lasts. */
