@@ -19,7 +19,7 @@ export { diagnose } from './src/diagnose';
 export { classifyUnavailableApi, type ClusterProblems, problemsPath } from './src/cluster-problems';
 export { mergeProblems } from './src/merge-problems';
 export { findNodeProblems } from './src/rules/nodes';
-export { findVolumeProblems, type VolumeSurroundings } from './src/volume-problems';
+export { describeGrowth, findVolumeProblems, type VolumeSurroundings } from './src/volume-problems';
 export { createProblem } from './src/create-problem';
 export { quote } from './src/evidence';
 export {

@@ -4,6 +4,8 @@ import { mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Pod, type Volume } from '#api';
+import { type Problem } from '#diagnosis';
+import { type AdvisedUser, expectAdviceWorks, parseProblems } from '../tools/advice';
 import { eventually } from '../tools/eventually';
 import { KubernetesApi } from '../tools/kubernetes-api';
 import { NestorCluster } from '../tools/nestor';
@@ -41,10 +43,10 @@ describe('a node whose disk one workload fills', () => {
       expect(await cluster.kubectl('get', 'events', `--field-selector=reason=${reason}`)).toContain(text);
     }, 60_000);
 
-  async function causes(): Promise<unknown> {
+  async function causes(): Promise<Problem[]> {
     const why = cluster.nestor('why', '--kubeconfig', cluster.kubeconfig, '-o', 'json');
     const { stdout } = await why.catch((error: unknown) => error as { stdout: string });
-    return (JSON.parse(stdout) as { causes: unknown }).causes;
+    return parseProblems(stdout);
   }
 
   async function deploy(app: string, script: string, volume: Partial<Volume>): Promise<void> {
@@ -94,6 +96,12 @@ describe('a node whose disk one workload fills', () => {
   });
 
   onlyInLongRun(() => {
+    it('advises a command that expands a claim beyond its size', async () => {
+      await deploy('tight', `head -c ${3 * MiB} /dev/zero > /d/file`, await createClaim('tight', '2Mi'));
+      const user: AdvisedUser = { readProblems: causes, take: ({ command }) => cluster.kubectl(...command.slice(1)) };
+      await expectAdviceWorks(user, 'claim-beyond-size', 'grow-claim', { limitMs: 60_000 });
+    });
+
     it('stops the writer above the threshold, and starts it again when its claim is expanded', async () => {
       await deploy('grown', `[ -e /d/file ] || ${fillUpTo(140)} > /d/file`, await createClaim('grown', '1Mi'));
       await expectEvent('FailedMount', 'default/grown');

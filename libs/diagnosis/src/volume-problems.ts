@@ -150,7 +150,8 @@ class VolumeInspection {
   private findFullness(): VolumeProblem | undefined {
     const { spec, status } = this.volume;
     const isFull = (status.copies[spec.primary]?.usedBytes ?? 0) >= FULL_SHARE * spec.bytes;
-    return isFull ? this.create('VolumeFull', 'volume-full', {}) : undefined;
+    const growth = spec.isReleased ? {} : describeGrowth(claimRef(spec.claim), spec.bytes);
+    return isFull ? this.create('VolumeFull', 'volume-full', growth) : undefined;
   }
 
   private findUnconfirmedLoss(): VolumeProblem | undefined {

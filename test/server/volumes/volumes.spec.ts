@@ -4,6 +4,7 @@ import { violations } from '../../e2e/dashboard/accessibility';
 import { type AdvisedUser, expectAdviceWorks, findPrintedCommand, parseProblems } from '../../tools/advice';
 import { launchBrowser } from '../../tools/browser';
 import { onlyInLongRun } from '../../tools/run-settings';
+import { ADVICE_MS, ServerUser } from '../advice/server-user';
 import { Tunnels } from '../failover/tunnels';
 import { BillingProject, expectExit } from '../releases/billing-project';
 import { START_MS } from '../servers-lab';
@@ -41,6 +42,7 @@ describe('replicated volumes on three servers', () => {
     await lab.startPod('files');
     const fill = 'head -c 40M /dev/zero >/data/large';
     await expect(lab.inPod('files', fill)).rejects.toThrow('quota exceeded');
+    await expectAdviceWorks(new ServerUser(lab.servers, 'host1'), 'volume-full', 'grow-claim', { limitMs: ADVICE_MS });
     await lab
       .sh(`kubectl patch pvc files -p '{"spec":{"resources":{"requests":{"storage":"100Mi"}}}}'
       kubectl wait pvc/files --for jsonpath={.status.capacity.storage}=100Mi --timeout 60s ||

@@ -275,7 +275,7 @@ export const chineseClusterProblems = {
   },
   'volume-full': {
     summary: '该卷已满。',
-    nextStep: '请删除文件，或调高申领的存储请求。',
+    nextStep: '请删除文件，或扩容该卷申领。在 Compose 项目中，请调大该卷的 x-nestor.size。',
   },
   'volume-writes-lost': {
     summary: '该卷已故障转移，缺少 {machine} 在 {time} 之后接受的写入。',
@@ -351,5 +351,10 @@ export const chineseClusterProblems = {
   'domain-certificate-overdue': {
     summary: '该证书有效期至 {time}，且尚未尝试续期。',
     nextStep: '请检查 Ingress 是否以 acmeEmail 运行。如果已永久停用 ACME，请删除 AcmeCertificate 对象。',
+  },
+  'port-not-marked': {
+    summary: '服务 {service} 的 {ports} 对所有人开放，但其 Compose 文件并未将其标记为公开。',
+    nextStep:
+      '请将该服务的 x-nestor.public 设为 true 以保持开放，或设为 false 以关闭，然后部署该项目。对于 network_mode: host，请设为 true 或删除该键。',
   },
 };

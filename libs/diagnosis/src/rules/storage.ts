@@ -1,4 +1,4 @@
-import { appendTo, findCondition } from '#machinery';
+import { appendTo, findCondition, parseQuantity, quantityToNumber } from '#machinery';
 import { isPodTerminal } from '#pods';
 import {
   areWritersStopped,
@@ -15,6 +15,7 @@ import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
 import { type Context, type Finding, fromCondition, problem, quote, type RuleResult } from '../finding';
 import { hintsFor, likelyName } from '../near-names';
 import { type Of } from '../snapshot';
+import { describeGrowth } from '../volume-problems';
 
 type Claim = Of<'PersistentVolumeClaim'>;
 
@@ -101,7 +102,8 @@ function diskProblem(claim: Claim): RuleResult | undefined {
   if (condition === undefined) return undefined;
   if (condition.reason === 'StoppedOnFullDisk') return problem('claim-fills-disk', {}, fromCondition(condition));
   const severity = areWritersStopped(condition.reason) ? 'critical' : 'warning';
-  return problem('claim-beyond-size', {}, { ...fromCondition(condition), severity });
+  const bytes = quantityToNumber(parseQuantity(claim.status?.capacity?.['storage'] ?? '0'));
+  return problem('claim-beyond-size', describeGrowth(refOf(claim), bytes), { ...fromCondition(condition), severity });
 }
 
 /** A claim of the pod whose writers the node has stopped. */

@@ -352,7 +352,8 @@ export const englishClusterProblems = {
   },
   'volume-full': {
     summary: 'The volume is full.',
-    nextStep: "Delete files, or raise the claim's storage request.",
+    nextStep: "Delete files, or expand the claim. In a Compose project, raise the volume's x-nestor.size.",
+    steps: ['grow-claim'],
   },
   'volume-writes-lost': {
     summary: 'The volume has failed over, and lacks any writes that {machine} took after {time}.',
@@ -446,5 +447,11 @@ export const englishClusterProblems = {
     nextStep:
       'Check that the ingress runs with acmeEmail. If ACME is off for good, delete the AcmeCertificate objects.',
     steps: ['read-process-log'],
+  },
+  'port-not-marked': {
+    summary:
+      'The service {service} is open to everybody at {ports}, although its Compose file does not mark that as public.',
+    nextStep:
+      'Set x-nestor.public of the service to true to keep it open, or to false to close it, and deploy the project. For network_mode: host, set true or remove that key.',
   },
 } as const;

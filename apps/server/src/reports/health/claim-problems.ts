@@ -1,5 +1,6 @@
 import { someOf } from '#cluster';
-import { claimDataRef, claimRef, createProblem, machineRef, type Problem, quote } from '#diagnosis';
+import { claimDataRef, claimRef, createProblem, describeGrowth, machineRef, type Problem, quote } from '#diagnosis';
+import { parseQuantity, quantityToNumber } from '#machinery';
 import { type UnclaimedData } from '#servers-api';
 import { areWritersStopped } from '#volumes';
 import { type ClaimFact, type ClaimFacts, findUnclaimedData, whyBlocked } from '../../volumes/unclaimed/unclaimed-data';
@@ -58,12 +59,13 @@ function isOutdated({ volume, createdAt = '' }: ClaimFact, data: UnclaimedData):
   return volume === undefined || Date.parse(createdAt) < data.usedAt;
 }
 
-function findDiskProblem({ name, volume, diskUsage: { reason, message } = {} }: ClaimFact): Finding[] {
+function findDiskProblem({ name, volume, size = '0', diskUsage: { reason, message } = {} }: ClaimFact): Finding[] {
   if (message === undefined) return [];
   const id = reason === 'StoppedOnFullDisk' ? 'claim-fills-disk' : 'claim-beyond-size';
   const details = {
     severity: areWritersStopped(reason) ? 'critical' : 'warning',
     evidence: quote('status', message),
   } as const;
-  return [{ key: `volumes/${volume}/${reason}`, problem: createProblem(id, claimRef(name), {}, details) }];
+  const growth = describeGrowth(claimRef(name), quantityToNumber(parseQuantity(size)));
+  return [{ key: `volumes/${volume}/${reason}`, problem: createProblem(id, claimRef(name), growth, details) }];
 }

@@ -44,6 +44,7 @@ import { restoredServerAnnotation } from '../../cluster/membership/protocol';
 import { readClaimFacts } from '../../volumes/unclaimed/read-claim-facts';
 import { type ClaimFacts } from '../../volumes/unclaimed/unclaimed-data';
 import { confirmMissingVolumes, listMissingVolumes } from './missing-volumes';
+import { readUnmarkedPorts, type UnmarkedPorts } from './port-problems';
 
 /** Why something could not be read. */
 interface Failure {
@@ -103,6 +104,7 @@ export interface ApiObjects {
   readonly claims?: ClaimFacts;
   readonly malformed?: readonly MalformedObject[];
   readonly certificates?: readonly DeepReadonly<AcmeCertificate>[];
+  readonly unmarkedPorts?: readonly UnmarkedPorts[];
 }
 
 const RESPONSE_MS = scaleTimeout(10_000);
@@ -182,17 +184,25 @@ async function readServer(directory: ServerDirectory, server: ServerAddress, ref
 }
 
 async function readApi(directory: ServerDirectory, servers: readonly ServerAddress[]): Promise<ApiObjects> {
-  const [{ nodeList, claims, volumes, missingVolumes }, apiList, replicatedVolumes, pools, malformed, certificates] =
-    await asAdministrator({ dataDir: directory.root, connections: PARALLEL_READS }, (client) =>
-      Promise.all([
-        readNodesAndVolumes(client, directory),
-        client.list(resources.apiServices),
-        listReplicatedVolumes(client),
-        listPools(client),
-        listMalformedObjects(client),
-        ignoring(client.list(acmeCertificates), 'NotFound'),
-      ]),
-    );
+  const [
+    { nodeList, claims, volumes, missingVolumes },
+    apiList,
+    replicatedVolumes,
+    pools,
+    malformed,
+    certificates,
+    unmarkedPorts,
+  ] = await asAdministrator({ dataDir: directory.root, connections: PARALLEL_READS }, (client) =>
+    Promise.all([
+      readNodesAndVolumes(client, directory),
+      client.list(resources.apiServices),
+      listReplicatedVolumes(client),
+      listPools(client),
+      listMalformedObjects(client),
+      ignoring(client.list(acmeCertificates), 'NotFound'),
+      readUnmarkedPorts(client),
+    ]),
+  );
   const { recoveries = [] } = readServerIdentity(directory);
   const nodes = nodeList.items.map((node): NodeReport => {
     const { metadata, spec, status } = node;
@@ -234,6 +244,7 @@ async function readApi(directory: ServerDirectory, servers: readonly ServerAddre
     malformed,
     claims,
     certificates: certificates?.items,
+    unmarkedPorts,
   };
 }
 

@@ -6,6 +6,7 @@ import { ClusterFacts } from './cluster-facts';
 import { type Finding, type Findings } from './findings';
 import { findNodeProblems } from './node-problems';
 import { type Observations } from './observations';
+import { findPortProblems } from './port-problems';
 import { findRestoreProblems } from './restore-problems';
 import { findDifferenceProblems, findServerProblems } from './server-problems';
 import { findMajorityProblem, findStoreProblems, isStoreFull } from './store-problems';
@@ -37,7 +38,7 @@ function findObjectProblems(facts: ClusterFacts): Findings {
     const isGatewayStarting = facts.isStarting(facts.seen.self, 'gateway') && !isStoreFull(facts);
     const hasOtherCause = !facts.hasLeader || hasStoppedOwnGateway(facts) || isGatewayStarting;
     const found: Finding[] = hasOtherCause ? [] : [{ key: 'apis/core', problem }];
-    return { found, unchecked: ['nodes/', 'apis/', 'volumes/', 'certificates/'] };
+    return { found, unchecked: ['nodes/', 'apis/', 'volumes/', 'certificates/', 'ports/'] };
   }
   const ofApis = api.unavailableApis.map((apiService): Finding => {
     const name = apiService.metadata?.name ?? '';
@@ -56,6 +57,7 @@ function findObjectProblems(facts: ClusterFacts): Findings {
       ...ofApis,
       ...findStorageProblems(facts, api),
       ...findDomainProblems(facts, api),
+      ...findPortProblems(api.unmarkedPorts),
     ],
     unchecked,
   };
