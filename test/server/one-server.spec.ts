@@ -70,8 +70,8 @@ describe('the commands of docs/start/one-server.md', () => {
   it('names the missing DNS record, and serves the site over HTTPS when that exists', async () => {
     const [, addTeam, up] = tutorialCommands('Three commands');
     await onLaptop(addTeam!);
-    expect(await ssh.sh(`cd shop; ${up}`)).toMatch(
-      /name www.example.com, type A, value 10.0.0.11[^]*not reachable yet/,
+    expect(await ssh.sh(`cd shop; ${up} || echo "exit code $?"`)).toMatch(
+      /name www.example.com, type A, value 10.0.0.11[^]*not reachable yet[^]*exit code 3/,
     );
     pebble.setNames({ 'shop.example.com': ['10.0.0.11'], 'www.example.com': ['10.0.0.11'] });
     expect(await onLaptop(up!)).toContain('\nDomain: https://www.example.com\n');

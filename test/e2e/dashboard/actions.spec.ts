@@ -8,6 +8,9 @@ import { onlyInLongRun } from '../../tools/run-settings';
 import { violations } from './accessibility';
 import { DashboardLab } from './dashboard';
 
+/** How `up` ends when it has deployed a domain on a cluster without a CA. */
+const lacksCertificate = { code: 3 };
+
 const template = (app: string, spec = '') =>
   `{ metadata: { labels: { app: ${app} } }, spec: { containers: [{ name: main, image: nginx }] ${spec} } }`;
 
@@ -101,7 +104,7 @@ describe('actions of the dashboard', () => {
           'x-nestor': { domain: 'shop.test', port: 80 },
         };
         writeFileSync(file, JSON.stringify({ name: 'shop', services: { migrate: { image }, web } }));
-        await cluster.nestor('compose', '-f', file, 'up', ...remote);
+        await expect(cluster.nestor('compose', '-f', file, 'up', ...remote)).rejects.toMatchObject(lacksCertificate);
       }
       rmSync(file);
 
@@ -183,7 +186,7 @@ describe('actions of the dashboard', () => {
     };
     const services = { migrate: { image: 'wiki' }, web };
     writeFileSync(file, JSON.stringify({ name: 'wiki', services, volumes: { pages: {} } }));
-    await cluster.nestor('compose', '-f', file, 'up', ...remote);
+    await expect(cluster.nestor('compose', '-f', file, 'up', ...remote)).rejects.toMatchObject(lacksCertificate);
     rmSync(file);
     await visit('/');
     const summary = page.getByRole('row', { name: /^wiki wiki.test Running #1 up.*Deployed/ });

@@ -6,7 +6,7 @@ import { NestorCluster } from '../../tools/nestor';
 
 const project = `
 services:
-  web: { image: web, ports: ['8080:80', '8081:80'], depends_on: { migrate: { condition: service_completed_successfully } } }
+  web: { image: web, ports: ['8080:80', '8081:80'], x-nestor: { public: true }, depends_on: { migrate: { condition: service_completed_successfully } } }
   migrate: { image: tools, command: echo migrated, depends_on: [db] }
   db: { image: db, volumes: ['data:/data'], environment: { VERSION: '1' } }
 volumes: { data: }`;
@@ -150,7 +150,7 @@ describe('nestor compose on simulated nodes', () => {
       { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { namespace, name: 'small' }, spec: { hard } },
     ]);
     const file = (keys = '') =>
-      `services: { db: { image: db, ports: ['5432:5432'], env_file: db.env, volumes: [./data:/data, ./db.env:/.env], ${keys} } }`;
+      `services: { db: { image: db, ports: ['5432:5432'], x-nestor: { public: true }, env_file: db.env, volumes: [./data:/data, ./db.env:/.env], ${keys} } }`;
     writeFileSync(join(directory, 'db.env'), 'PASSWORD=sesame');
     expect(await compose(namespace, file(), 'up')).toContain(':5432->5432/tcp');
     for (const kind of ['deployments', 'pods', 'configMaps'] as const)

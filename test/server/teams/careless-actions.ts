@@ -98,7 +98,7 @@ export function composeScript(services: Record<string, object>): string {
 
 const project = fc
   .oneof(
-    port.map((number) => ({ ports: [`${number}:8080`] })),
+    port.map((number) => ({ ports: [`${number}:8080`], 'x-nestor': { public: true } })),
     fc.constantFrom('shop.example.com', 'example.org').map((domain) => ({ 'x-nestor': { domain, port: 8080 } })),
     fc.constantFrom(
       { volumes: ['data:/data'] },

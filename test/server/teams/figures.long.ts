@@ -59,7 +59,7 @@ describe('a server with 100 projects', () => {
       servers.sh(
         'host1',
         `nestor team add ${team} --domain ${team}.example.com
-        TEAM=${team} ${onLaptop} nestor compose -f ${file} -p ${team} up -d --context laptop`,
+        TEAM=${team} ${onLaptop} nestor compose -f ${file} -p ${team} up -d --context laptop || test $? = 3`,
       );
     for (let first = 0; first < 100; first += 5)
       await Promise.all([0, 1, 2, 3, 4].map((index) => deploy(`team${first + index}`)));

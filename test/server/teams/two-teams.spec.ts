@@ -1,4 +1,5 @@
 /** @needs root nats busybox pebble postgres */
+import { writeFileSync } from 'node:fs';
 import { Random } from '#testing';
 import { eventually } from '../../tools/eventually';
 import { Pebble } from '../../tools/pebble';
@@ -62,7 +63,8 @@ describe('two teams on one server', () => {
     await member(
       team,
       `mkdir bin www; cp "$(which busybox)" bin; echo ${team} >www/index.html
-         mkdir www/cgi-bin; printf '#!/bin/busybox sh\\nsize=$(/bin/busybox wc -c); echo "\\r"; echo $size' >www/cgi-bin/size; chmod +x www/cgi-bin/size
+         mkdir www/cgi-bin; printf '#!/bin/busybox sh\\nsize=$(/bin/busybox wc -c); echo "\\r"; echo $size' >www/cgi-bin/size
+         printf '#!/bin/busybox sh\\necho "\\r"; echo $REMOTE_ADDR' >www/cgi-bin/client; chmod +x www/cgi-bin/*
          tar -c bin www | nestor image import - local.test/web --context ${team}`,
     );
   }
@@ -76,7 +78,10 @@ describe('two teams on one server', () => {
       'host1',
       `--runtime native --logs --ingress --acme-email ops@example.com ${pebble.flags} --dashboard-domain ${dashboard}`,
     );
-    const shopServices = { db: { volumes: ['data:/data'] }, mail: { ports: ['7000:8080'] } };
+    const shopServices = {
+      db: { volumes: ['data:/data'] },
+      mail: { ports: ['7000:8080', '7001:8080'], 'x-nestor': { public: [7000] } },
+    };
     const setUp = async (team: string): Promise<void> => {
       await addTeam(team);
       const site = `${team}.example.com`;
@@ -108,10 +113,12 @@ describe('two teams on one server', () => {
     await addTeam('wiki');
     const up = (addresses: string[]): Promise<string> => {
       pebble.setNames({ ...names, [host]: addresses });
-      return member('wiki', composeScript({ web: { 'x-nestor': { domain: host, port: 8080 } } }));
+      const script = composeScript({ web: { 'x-nestor': { domain: host, port: 8080 } } });
+      return member('wiki', `${script} 2>&1 || echo "exit code $?"`);
     };
 
     const missing = await up([]);
+    expect(missing).toContain('exit code 3');
     expect(missing).toContain(`create the record: name ${host}, type A, value 10.0.0.11.`);
     expect(missing).toContain(`Domain: https://${host} (not reachable yet)`);
     expect(missing).toContain('get the certificate with: nestor compose up --namespace wiki --context wiki');
@@ -123,12 +130,53 @@ describe('two teams on one server', () => {
     const pause = JSON.stringify({ status: { failure: { retryAt: '2100-01-01T00:00:00Z' } } });
     await lab.sh('host1', `kubectl patch acmecertificate wiki.web-tls --type merge -p '${pause}'`);
     const issued = await up(['10.0.0.11']);
+    expect(issued).not.toContain('exit code');
     expect(issued).toContain(`Got a certificate for ${host}`);
     expect(issued).toContain(`Domain: https://${host}\n`);
     expect(await browse(`https://${host}`)).toBe('wiki\n');
 
     expect(await up(['10.0.0.11', '2001:db8::1'])).toContain(`${host} also has an AAAA record with 2001:db8::1`);
+    expect(await up([])).toContain('exit code 1');
+
+    // The member's machine can neither resolve nor reach the domain.
+    const blind = (keys: object): Promise<string> => {
+      const script = composeScript({ web: { 'x-nestor': { domain: host, port: 8080 }, ...keys } });
+      writeFileSync(`${lab.directory}/wiki/up.sh`, `mount --bind /dev/null /etc/hosts; ${script} --wait-timeout 12`);
+      return member('wiki', 'unshare --mount sh up.sh 2>&1 || echo "exit code $?"');
+    };
+    pebble.setNames({ ...names, [host]: ['10.0.0.11'] });
+    await lab.sh(
+      'host2',
+      `nft 'add table ip blind; add chain ip blind out { type filter hook output priority 0; }; add rule ip blind out tcp dport 443 reject'`,
+    );
+    try {
+      expect(await blind({})).toMatch(/Domain: https:\/\/wiki.example.com\n(?![^]*exit code)/);
+      const deaf = {
+        command: ['/bin/busybox', 'sleep', '999'],
+        healthcheck: { test: ['CMD', '/bin/busybox', 'true'], interval: '1s' },
+      };
+      expect(await blind(deaf)).toMatch(/does not respond: a request gets the status 502[^]*exit code 1/);
+    } finally {
+      await lab.sh('host2', 'nft delete table ip blind');
+    }
     await lab.sh('host1', 'nestor team remove wiki; kubectl delete namespace wiki --timeout 120s');
+  });
+
+  it("opens only the marked port, shows its service the client's address, and reports a port without a mark", async () => {
+    const listProblems = (): Promise<string> => member('shop', 'nestor status --context shop 2>&1 || true');
+    expect(await browse('http://10.0.0.11:7000/cgi-bin/client')).toContain('10.0.0.12');
+    await expect(browse('http://10.0.0.11:7001')).rejects.toThrow('curl: (7)');
+    expect(await member('shop', 'nestor compose -p site ps --context shop --namespace shop')).not.toContain('7001');
+
+    // Earlier versions have written no such annotation.
+    const annotate = (value: string) =>
+      member('shop', `kubectl annotate service mail-published compose.nestor.dev/public-ports${value}`);
+    await annotate('-');
+    await eventually(
+      async () => expect(await listProblems()).toContain('mail is open to everybody at 7000/tcp'),
+      20_000,
+    );
+    await annotate('=7000/tcp');
   });
 
   it.each([

@@ -7,7 +7,7 @@ const NEW_ADDRESS = '10.0.0.21';
 /** The class of each team's volume, and the server that has it. */
 const teams = { shop: { class: 'replicated', host: 'host2' }, blog: { class: 'local-path', host: 'host3' } };
 
-/** A script that adds a team, whose member releases a site with its page on a volume. */
+/** A script that adds a team, whose member releases a site with its page on a volume. The site gets no certificate. */
 export function addSite(directory: string, team: string, storageClass: string): string {
   const web = {
     image: 'local.test/web',
@@ -22,7 +22,7 @@ export function addSite(directory: string, team: string, storageClass: string): 
     nestor user add ${team} --role edit --namespace ${team} >kubeconfig; export KUBECONFIG=$PWD/kubeconfig
     cp "$(which busybox)" bin; tar -c bin | nestor image import - local.test/web --context ${team}
     echo '${JSON.stringify({ name: 'site', services: { web }, volumes: { pages } })}' >compose.yaml
-    nestor compose up --context ${team} --namespace ${team}
+    nestor compose up --context ${team} --namespace ${team} || test $? = 3
     kubectl exec deployment/web -- /bin/busybox sh -c 'echo ${team} >/www/index.html'`;
 }
 

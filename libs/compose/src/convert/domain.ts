@@ -53,7 +53,7 @@ function behindIngress(context: ServiceContext): Service {
   const { ports = [], deploy, 'x-nestor': { domain: [domain] = [], port: given } = {} } = service;
   if (domain === undefined) {
     // On a laptop, `port` is the port behind the service's name below `localhost`.
-    const { schedule: _schedule, public: _marks, port: _port, domain: _none, ...ofDomain } = service['x-nestor'] ?? {};
+    const { public: _marks, port: _port, domain: _none, ...ofDomain } = service['x-nestor'] ?? {};
     const unused = Object.keys(ofDomain);
     if (unused.length > 0) context.note('x-nestor', `${unused.join(', ')} has no effect without a domain`);
     return { ...service, 'x-nestor': { ...service['x-nestor'], domain: undefined } };
