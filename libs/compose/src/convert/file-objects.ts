@@ -6,7 +6,7 @@ import { objectName } from '../labels';
 import { readBytes } from '../load/files';
 import { type FileReference, type Mount } from '../load/keys';
 import { collectError, ComposeError, positionOf } from '../problems';
-import { type Project } from '../project';
+import { type Project, sourcesOf } from '../project';
 import { type Manifest, resourceMetadata, type ServiceContext } from './context';
 import { type PodMounts } from './pod-mounts';
 
@@ -31,11 +31,10 @@ export function mountFiles(context: ServiceContext, pod: PodMounts): void {
 
 function mountFile(context: ServiceContext, pod: PodMounts, kind: FileKind, reference: FileReference): void {
   const { project } = context;
-  const { source: key, target = key, uid, gid } = reference;
+  const { source: key, target = key } = reference;
   const source = project[kind][key] ?? { name: key, external: true };
   const name = fileObjectName(project, kind, key);
-  // The file belongs to root, so a mode that is meant for another owner would lock that one out.
-  const mode = ((reference.mode ?? 0o444) | (uid === undefined && gid === undefined ? 0 : 0o444)) & 0o777;
+  const mode = (reference.mode ?? 0o444) & 0o777;
   const projection = { items: [{ key: contentKey, path: contentKey, mode }] };
   pod.add(
     kind === 'configs' ? { configMap: { name, ...projection } } : { secret: { secretName: name, ...projection } },
@@ -55,7 +54,7 @@ function mountFile(context: ServiceContext, pod: PodMounts, kind: FileKind, refe
 export function findUnreadableFiles(project: Project): ComposeError[] {
   const errors: ComposeError[] = [];
   for (const kind of ['configs', 'secrets'] as const)
-    for (const { source } of project.selected.flatMap((name) => project.services[name]?.[kind] ?? []))
+    for (const source of project.selected.flatMap((name) => sourcesOf(project.services[name] ?? {}, kind)))
       if (project[kind][source]?.external === false) collectError(errors, () => contentOf(project, kind, source));
   return errors;
 }

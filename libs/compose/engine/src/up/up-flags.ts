@@ -1,5 +1,5 @@
 // What the flags of `up` change in a project and its plan.
-import { labelValue, objectId, type Plan, type Project, suggestion, type ServicePlan } from '#compose';
+import { isManualJob, labelValue, objectId, type Plan, type Project, suggestion, type ServicePlan } from '#compose';
 import { UserError } from '#machinery';
 import { isClaim, serviceOf } from '../state/project-objects';
 
@@ -78,9 +78,12 @@ export function keepsDeployedImages({ oneOff, keepsImages }: UpRequest): boolean
   return oneOff !== undefined || keepsImages === true;
 }
 
-/** @throws UserError if a flag names a service that is not started */
+/** @throws UserError if an argument or a flag names a service that is not started */
 export function checkFlags(project: Project, named: readonly string[], { scale, exitCodeFrom, deps }: UpOptions): void {
   const started = deps === false && named.length > 0 ? named : project.selected;
+  const job = named.find((name) => isManualJob(project.services[name]));
+  if (job !== undefined)
+    throw new UserError(`${job} is a job without a schedule; start it with nestor compose run ${job}`);
   for (const name of [...(scale?.keys() ?? []), exitCodeFrom])
     if (name !== undefined && !started.includes(name))
       throw new UserError(`no such service among those to start: ${name}${suggestion(name, started)}`);

@@ -30,7 +30,8 @@ export function findImageVolumeRisks(
       {
         name: nameRisk('container-data', name),
         harm: `${name} has replicas, so the data in its image's VOLUME ${paths} is deleted with each container`,
-        safeWay: 'Mount a named volume there, or a tmpfs if the data need not last',
+        safeWay:
+          'Mount a named volume there. If the data need not last, mount { type: volume, target: PATH, x-nestor: { ephemeral: true } }',
       },
     ];
   }
