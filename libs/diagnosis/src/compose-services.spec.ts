@@ -82,6 +82,15 @@ describe('a stopped service', () => {
     expect(findStoppedProjects(known)).toMatchObject([{ summary: 'The Compose project shop is stopped.' }]);
   });
 
+  it.each([
+    [true, ['compose-service-stopped']],
+    [false, []],
+  ])('is a schedule with suspend: %s', (suspend, ids) => {
+    const template = { metadata: { labels: labelsOf('report') }, spec: { containers: [] } };
+    const report = object('CronJob', 'report', { spec: { suspend, jobTemplate: { spec: { template } } } });
+    expect(idsIn(snapshot([report, ...service('web')]))).toEqual(ids);
+  });
+
   it('is not confused with a service that its file scales to zero', () => {
     const known = snapshot([...service('db', { containers: [] }), ...service('web', { annotations: needsDb })]);
     expect([...idsIn(known), ...findStoppedProjects(known)]).toEqual([]);

@@ -32,7 +32,8 @@ export function isStoppedService(workload: Workload): boolean {
   if (controller === undefined || controller.metadata?.deletionTimestamp !== undefined) return false;
   const hasCompleted = isKind(controller, 'Job') && isConditionTrue(controller.status, 'Complete');
   const isOver = hasCompleted || withdrawnAnnotation in annotations;
-  return isService(workload) && stoppedAnnotation in annotations && !isOver;
+  const isSuspended = isKind(controller, 'CronJob') && controller.spec?.suspend === true;
+  return isService(workload) && (stoppedAnnotation in annotations || isSuspended) && !isOver;
 }
 
 /** The services of the same project that are not stopped, and have a pod. */

@@ -6,6 +6,7 @@ import { diagnose, findVolumeProblems, formatCommand, type Step } from '#diagnos
 import { gather } from '#diagnosis/gather';
 import { systemClock } from '#machinery';
 import { unlessRefused } from '#plans';
+import { hasStaleStatus } from '#pods';
 import { localPath } from '#volumes';
 import { newPersistentVolume, newReplicatedVolume } from '#volumes/replicated';
 import { findClaimProblems } from '../../../apps/server/src/reports/health/claim-problems';
@@ -206,6 +207,28 @@ describe('the advice of nestor why', () => {
       },
     };
     await expectAdviceWorks(member, 'nodes-refuse-pods', 'diagnose-cluster');
+  });
+});
+
+describe('a pod that was not ready when its node fell silent', () => {
+  it('has an unknown state until the node returns, also for a user who may not read nodes', async () => {
+    const readiness = { readinessProbe: { exec: { command: ['false'] }, initialDelaySeconds: 3600 } };
+    await cluster.apply([
+      deployment('web', readiness, { nodeName: 'node-2' }),
+      object('v1', 'ServiceAccount', 'viewer'),
+      binding('view', { kind: 'ServiceAccount', namespace: 'default', name: 'viewer' }),
+    ]);
+    await cluster.advance('5s');
+    const viewer = await cluster.writeKubeconfig(await cluster.kubeconfigFor({ namespace: 'default', name: 'viewer' }));
+    const why = () => shell(`nestor why deployment/web --no-inspect --kubeconfig ${viewer}`);
+    await cluster.stopNode('node-2');
+    expect(await why()).toMatchObject({ code: 2, output: expect.stringContaining('The state is unknown') as string });
+    await cluster.advance('1m');
+    expect(await why()).toMatchObject({ code: 1, output: expect.stringContaining('node-2 is not ready') as string });
+    await cluster.startNode('node-2');
+    await cluster.advance('10s');
+    const { items } = await client.list(resources.pods, { namespace: 'default' });
+    expect(items.map(hasStaleStatus)).toEqual([false]);
   });
 });
 
