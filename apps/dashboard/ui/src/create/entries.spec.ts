@@ -1,4 +1,4 @@
-import { type EntryMistake, parseEntries } from './entries';
+import { EntryError, type EntryMistake, parseEntries } from './entries';
 
 const pem = (label: string, last: string) => `-----BEGIN ${label}-----\nMIIB+/Zz\n${last}\n-----END ${label}-----`;
 const certificate = pem('CERTIFICATE', 'c2VjcmV0MTI=');
@@ -42,5 +42,5 @@ it.each<[string, string, EntryMistake, number]>([
   ['base64 below its key', 'TOKEN=\nc2VjcmV0MTI=', 'looseBase64', 2],
   ['base64 in two lines', `TOKEN=${'QUJD'.repeat(19)}\nQUI=`, 'looseBase64', 2],
 ])('refuses %s, at its line', (_, text, mistake, line) => {
-  expect(() => parseEntries(text)).toThrow(expect.objectContaining({ mistake, line }));
+  expect(() => parseEntries(text)).toThrow(new EntryError(mistake, line));
 });
