@@ -134,6 +134,8 @@ export interface ContainerConfig {
    * one.
    */
   readonly targetContainerId?: string;
+  /** A name of `SavedFiles`. The container starts with these files, on the image that they were written on. Its start uses them up. */
+  readonly savedFiles?: string;
 }
 
 export interface ContainerUser {
@@ -271,6 +273,19 @@ export interface PodCgroups {
   remove(podUid: string): Promise<void>;
 }
 
+/**
+ * Holds what removed containers have written outside their mounts, until a new container takes it. Survives a restart of the process.
+ * Names consist of lower-case letters, digits and hyphens.
+ */
+export interface SavedFiles {
+  /** The container must have exited, and must be removed afterwards. A repeated call does nothing. */
+  save(containerId: string, name: string): Promise<void>;
+  /** The names that no container has used up. */
+  list(): Promise<readonly string[]>;
+  /** Succeeds if there is no such name. */
+  remove(name: string): Promise<void>;
+}
+
 /** `Infinity` removes a limit. */
 export interface AllocatableLimits {
   readonly cpuShares: number;
@@ -300,6 +315,8 @@ export interface ContainerRuntime {
   readonly hasCgroupForEachPod?: boolean;
   /** Absent if pods are simulated. */
   readonly allocatableCgroup?: AllocatableCgroup;
+  /** Absent if pods are simulated. */
+  readonly savedFiles?: SavedFiles;
 
   runSandbox(config: SandboxConfig): Promise<SandboxStatus>;
   /** Kills the sandbox's running containers and releases its network. */

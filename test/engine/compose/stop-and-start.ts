@@ -13,10 +13,10 @@ x-service: &service
     - sh
     - -c
     - |
-      trap 'echo signal $$0 >> /diary/log; sleep $$2; echo stop $$0 >> /diary/log; exit 0' TERM
+      trap ': > /tmp/started; echo signal $$0 >> /diary/log; sleep $$2; echo stop $$0 >> /diary/log; exit 0' TERM
       sleep $$1; echo start $$0 >> /diary/log; echo > /tmp/started
       sleep 3600 & wait
-  healthcheck: { test: [CMD, sh, -c, test -e /tmp/started], interval: 1s, retries: 30 }
+  healthcheck: { test: [CMD, sh, -c, test -s /tmp/started], interval: 1s, retries: 30 }
 services:
   db: { <<: *service, command: [db, '1', '0'] }
   migrate:
@@ -81,6 +81,7 @@ export function describeStopAndStart({ cluster, processes, leftovers }: Machine)
   it(
     'stops and starts the running services in the order of depends_on, and no others',
     async () => {
+      await compose('exec', '-T', 'web', 'sh', '-c', 'echo kept > /outside-volumes');
       await cluster.nestor('stop');
       expect(processes(nameOf(cluster))).toEqual([]);
       await expect(compose('ps')).rejects.toThrow('and its pods are stopped; start them with: nestor start');
@@ -88,6 +89,7 @@ export function describeStopAndStart({ cluster, processes, leftovers }: Machine)
       expect(await readDiary()).toBe(stopLines + startLines);
       expect(await readStates()).toBe(states);
       expect(await compose('logs', 'exited')).toContain('exited\n');
+      expect(await compose('exec', '-T', 'web', 'cat', '/outside-volumes')).toBe('kept\n');
     },
     SLOW_MS,
   );

@@ -12,6 +12,7 @@ import {
   type SandboxConfig,
 } from '#runtime';
 import { eventually } from '../../tools/eventually';
+import { isLong } from '../../tools/run-settings';
 import { Collector, containerOf, sandboxOf } from './container-runtime.contract';
 
 /** Repeats the probe until it resolves with a value. */
@@ -84,6 +85,32 @@ export function describePods(get: () => Pods): void {
     pods = get();
     ({ runtime, image } = pods);
   });
+
+  // Docker allows an image 125 layers.
+  const generations = isLong ? 130 : 3;
+  test(
+    'passes written and deleted files from container to container, and keeps nothing after the last',
+    async () => {
+      const script = `fs.appendFileSync('/starts', 'x'); console.log(fs.statSync('/starts').size, fs.existsSync('/etc/passwd'));
+      fs.rmSync('/etc/passwd', { force: true })`;
+      const images = new Set<string>();
+      let savedFiles: string | undefined;
+      for (let generation = 1; generation <= generations; generation++) {
+        const { id, sandbox } = await run(['node', '-e', script], { savedFiles });
+        await runtime.startContainer(id);
+        const status = await ended(id);
+        images.add(`${status.image} ${status.imageId}`);
+        expect(await logOf(id)).toBe(`${generation} ${generation === 1}\n`);
+        savedFiles = generation < generations ? `files-${id.slice(0, 12)}` : undefined;
+        if (savedFiles !== undefined) await runtime.savedFiles?.save(id, savedFiles);
+        expect(await runtime.savedFiles?.list()).toEqual(savedFiles === undefined ? [] : [savedFiles]);
+        await runtime.removeSandbox(sandbox.id);
+      }
+      expect(images.size).toBe(1);
+      expect(await runtime.savedFiles?.list()).toEqual([]);
+    },
+    generations * 20_000,
+  );
 
   test('does not start a container whose variable has a NUL byte', async () => {
     const { id } = await pods.run(['true'], { env: [{ name: 'V', value: 'abc\0def' }] });

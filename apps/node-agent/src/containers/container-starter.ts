@@ -17,6 +17,7 @@ import { type MountedVolume } from '../volumes/volume';
 import { VolumeManager } from '../volumes/volume-manager';
 import { ContainerConfigurator, type ContainerSources } from './container-configurator';
 import { EarlyAttachments } from './early-attachments';
+import { InheritedFiles } from './inherited-files';
 
 export interface StartRequest extends Pick<ContainerSources, 'pod' | 'container' | 'ip' | 'volumes'> {
   readonly attempt: number;
@@ -50,6 +51,7 @@ export class ContainerStarter {
     private readonly configurator: ContainerConfigurator,
     private readonly hooks: ContainerHooks,
     private readonly attachments: EarlyAttachments,
+    private readonly inherited: InheritedFiles,
     private readonly volumes?: VolumeManager,
   ) {}
 
@@ -76,8 +78,12 @@ export class ContainerStarter {
     const create = async (): Promise<string> => {
       const volumes = new Map([...request.volumes, ...imageVolumes]);
       const config = { ...(await this.configurator.configOf({ ...request, image, volumes })), ...targetOf(request) };
+      const savedFiles = await this.inherited.reserve(pod, container);
       signal.throwIfAborted();
-      return this.runtime.createContainer(request.sandboxId, request.sandbox, config);
+      return this.runtime.createContainer(request.sandboxId, request.sandbox, {
+        ...config,
+        ...(savedFiles && { savedFiles }),
+      });
     };
     const id = await create().catch((error: unknown) => fail(error, 'CreateContainerError'));
     event('Normal', 'Created', 'Container created');

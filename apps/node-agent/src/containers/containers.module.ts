@@ -11,6 +11,7 @@ import { ContainerConfigurator } from './container-configurator';
 import { ContainerStarter } from './container-starter';
 import { ContainerStopper } from './container-stopper';
 import { EarlyAttachments } from './early-attachments';
+import { InheritedFiles } from './inherited-files';
 import { PodFilesystem } from './pod-filesystem';
 
 /** Configures, starts and stops single containers. */
@@ -21,6 +22,7 @@ import { PodFilesystem } from './pod-filesystem';
     EarlyAttachments,
     ContainerStarter,
     ContainerStopper,
+    InheritedFiles,
     {
       // Undefined on simulated nodes.
       provide: PodFilesystem,
@@ -29,6 +31,6 @@ import { PodFilesystem } from './pod-filesystem';
       inject: [CONFIG, LOGGER, VolumeManager],
     },
   ],
-  exports: [ContainerConfigurator, ContainerStarter, ContainerStopper, EarlyAttachments, PodFilesystem],
+  exports: [ContainerConfigurator, ContainerStarter, ContainerStopper, EarlyAttachments, InheritedFiles, PodFilesystem],
 })
 export class ContainersModule {}

@@ -13,15 +13,24 @@ export interface InspectedContainer {
   readonly tty: boolean;
   readonly cpuShares: number | undefined;
   readonly files: ContainerPaths;
+  /** The name of the saved files that the container has started with. */
+  readonly savedFiles: string | undefined;
+}
+
+/** The image that the pod has asked for. A container with saved files runs an image that was made of that one. */
+export function findBaseImage({ Config, Image }: ContainerInspectInfo): { reference: string; id: string } {
+  return { reference: Config.Labels[keys.baseImage] ?? Config.Image, id: Config.Labels[keys.baseImageId] ?? Image };
 }
 
 export function toContainerStatus(info: ContainerInspectInfo, imageDigest: (id: string) => string): InspectedContainer {
   const all = info.Config.Labels;
   const createdAt = Date.parse(info.Created);
+  const base = findBaseImage(info);
   // Engines that keep images in containerd have none, and only overlay file systems have an upper directory.
   const graph = info.GraphDriver as { readonly Data?: Readonly<Record<string, string>> | null } | undefined;
   return {
     pid: info.State.Pid,
+    savedFiles: all[keys.savedFiles],
     tty: info.Config.Tty,
     cpuShares: info.HostConfig?.CpuShares,
     files: {
@@ -36,8 +45,8 @@ export function toContainerStatus(info: ContainerInspectInfo, imageDigest: (id: 
       attempt: Number(all[keys.attempt] ?? 0),
       createdAt,
       ...stateOf(info.State, createdAt),
-      image: info.Config.Image,
-      imageId: imageDigest(info.Image),
+      image: base.reference,
+      imageId: imageDigest(base.id),
       ...givenLabels(all),
     },
   };

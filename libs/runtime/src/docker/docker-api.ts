@@ -70,6 +70,20 @@ export class DockerApi {
     return (await this.docker.getContainer(id).getArchive({ path })) as Readable;
   }
 
+  /** Resolves with a tar archive of the container's root file system. */
+  async exportContainer(id: string): Promise<Readable> {
+    return (await this.docker.getContainer(id).export()) as Readable;
+  }
+
+  /** Makes an image of the container's files and configuration. */
+  async commitContainer(
+    id: string,
+    target: { readonly repo: string; readonly tag: string },
+    changes: Pick<ContainerCreateOptions, 'Labels'>,
+  ): Promise<void> {
+    await this.docker.getContainer(id).commit(split({ ...target, container: id }, changes));
+  }
+
   async startContainer(id: string): Promise<void> {
     await this.docker.getContainer(id).start();
   }
@@ -130,8 +144,8 @@ export class DockerApi {
     await this.docker.getExec(id).resize(size);
   }
 
-  listImages(): Promise<ImageInfo[]> {
-    return this.docker.listImages();
+  listImages(query: Filtered = {}): Promise<ImageInfo[]> {
+    return this.docker.listImages(query as object);
   }
 
   inspectImage(name: string): Promise<ImageInspectInfo> {

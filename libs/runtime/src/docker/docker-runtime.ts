@@ -59,6 +59,7 @@ import { PodNetwork } from './network';
 import { type NodeContainer, NodeContainerNetwork } from './node-container-network';
 import { OomScores } from './oom-score';
 import { podStatsOf } from './pod-stats';
+import { DockerSavedFiles } from './saved-files';
 import { addImage } from './add-image';
 
 export interface DockerRuntimeOptions extends PodNetworkConfig, DockerImageVolumesOptions {
@@ -94,6 +95,7 @@ const infoLifetimeMs = 60_000;
 export class DockerRuntime implements ContainerRuntime {
   readonly allocatableCgroup: HostAllocatableCgroup;
   readonly podCgroups: HostPodCgroups;
+  readonly savedFiles: DockerSavedFiles;
   private readonly ports: PodPorts;
   private readonly engine: Engine;
   private readonly owner: Owner;
@@ -122,6 +124,7 @@ export class DockerRuntime implements ContainerRuntime {
     this.ownNetwork = nodeContainer && new NodeContainerNetwork(this.engine, options, nodeContainer);
     this.ports = new PodPorts(clock, options.logger);
     this.images = new ImageStore(this.engine, clock);
+    this.savedFiles = new DockerSavedFiles(this.engine, this.owner);
     this.local = new LocalImages(this.engine);
     this.imageVolumes = new DockerImageVolumes(this.engine, options);
     this.inspections = new Inspections(this.engine, this.images);
@@ -221,7 +224,8 @@ export class DockerRuntime implements ContainerRuntime {
     ]).catch((error: unknown) => {
       throw new RuntimeError('create-failed', errorMessage(error));
     });
-    return this.create(this.ownNetwork?.adapt(options, pod) ?? options);
+    const adapted = this.ownNetwork?.adapt(options, pod) ?? options;
+    return this.create(config.savedFiles ? this.savedFiles.applyTo(adapted, config.savedFiles) : adapted);
   }
 
   async startContainer(id: string, _signal?: AbortSignal, attach?: () => Promise<void>): Promise<void> {
@@ -241,7 +245,9 @@ export class DockerRuntime implements ContainerRuntime {
   }
 
   async removeContainer(id: string): Promise<void> {
+    const savedFiles = await this.inspections.findUsedFiles(id);
     await this.ignoring([404], (docker) => docker.removeContainer(id));
+    if (savedFiles !== undefined) await this.savedFiles.remove(savedFiles);
     this.inspections.forget({ containerId: id });
   }
 

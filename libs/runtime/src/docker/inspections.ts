@@ -1,6 +1,6 @@
 import { type ContainerInfo } from 'dockerode';
-import { type RuntimeEvent } from '../container-runtime';
-import { type InspectedContainer, toContainerStatus } from './container-state';
+import { RuntimeError, type RuntimeEvent } from '../container-runtime';
+import { findBaseImage, type InspectedContainer, toContainerStatus } from './container-state';
 import { type Engine } from './engine';
 import { type ImageStore } from './image-store';
 
@@ -18,7 +18,8 @@ export class Inspections {
 
   async inspect(id: string): Promise<InspectedContainer> {
     const info = await this.engine.call((docker) => docker.inspectContainer(id), 'not-found');
-    if (!this.images.knowsDigest(info.Image)) await this.images.status(info.Image);
+    const base = findBaseImage(info);
+    if (!this.images.knowsDigest(base.id)) await this.images.status(base.id);
     const inspected = toContainerStatus(info, (image) => this.images.digestOf(image));
     this.known.set(info.Id, inspected);
     return inspected;
@@ -39,6 +40,16 @@ export class Inspections {
   /** Properties that never change, from the cache if possible. */
   async withoutState(id: string): Promise<Pick<InspectedContainer, 'tty'>> {
     return this.known.get(id) ?? (await this.inspect(id));
+  }
+
+  /** The name of the saved files that the container has used up. Undefined if it has none, never started, or is gone. */
+  async findUsedFiles(id: string): Promise<string | undefined> {
+    const known = this.known.get(id);
+    if (known !== undefined && known.savedFiles === undefined) return undefined;
+    const inspected = await this.inspect(id).catch((error: unknown) => {
+      if (!(error instanceof RuntimeError) || error.code !== 'not-found') throw error;
+    });
+    return inspected?.status.state === 'created' ? undefined : inspected?.savedFiles;
   }
 
   forget({ containerId }: Pick<RuntimeEvent, 'containerId'>): void {

@@ -26,6 +26,10 @@ export const keys = {
   /** Only on sandboxes whose addresses the engine does not know. */
   addresses: 'nestor.dev/addresses',
   ipv6: 'nestor.dev/ipv6',
+  /** Only on containers that have started with saved files: their name, and the reference and ID of the image below them. */
+  savedFiles: 'nestor.dev/saved-files',
+  baseImage: 'nestor.dev/base-image',
+  baseImageId: 'nestor.dev/base-image-id',
 } as const;
 
 const annotationPrefix = 'annotation.';
@@ -38,6 +42,9 @@ const own = new Set<string>([
   keys.attempt,
   keys.addresses,
   keys.ipv6,
+  keys.savedFiles,
+  keys.baseImage,
+  keys.baseImageId,
 ]);
 
 const maxName = 200;

@@ -7,6 +7,7 @@ import { isLocalImage } from '../local-image';
 import { type DockerApi } from './docker-api';
 import { ignoreNotFound, messageOf, statusOf } from './errors';
 import { keys } from './labels';
+import { listSavedFiles, nameSavedImage } from './saved-files';
 
 const COMPOSE_PROJECT = 'com.docker.compose.project';
 
@@ -21,7 +22,7 @@ export interface Leftover {
 }
 
 /**
- * Removes the containers, networks and pods' control group of a cluster. May be repeated.
+ * Removes the containers, saved files, networks and pods' control group of a cluster. May be repeated.
  * @returns what the engine refuses to remove; everything else is gone
  */
 export async function purgeCluster(docker: DockerApi, cluster: string): Promise<readonly Leftover[]> {
@@ -35,6 +36,10 @@ export async function purgeCluster(docker: DockerApi, cluster: string): Promise<
     ...(await Promise.all(containers.filter(isSandbox).map(remove))),
   ];
   leftovers.push(await removeNetworks(docker, filters, containers));
+  for (const image of (await listSavedFiles(docker, filters.label)).map(nameSavedImage))
+    leftovers.push(
+      await attempt(docker.removeImage(image, { force: false }), `image ${image}`, async () => `docker rmi ${image}`),
+    );
   for (const place of await cgroupTree(cgroupOf(cluster))) await removeIfEmpty(place);
   return leftovers.flat();
 }

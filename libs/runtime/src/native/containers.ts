@@ -20,6 +20,7 @@ import { type OciSpec } from './oci/spec-types';
 import { isAlive, killAfter, processRef, signalProcess } from './processes';
 import { type ContainerRecord, newId } from './records';
 import { type SandboxDependencies } from './sandboxes';
+import { type NativeSavedFiles } from './saved-files';
 import { seccompProfile } from './seccomp/seccomp-profile';
 import { checkSharedMounts } from './shared-mounts';
 import { removeStagedMounts, StagedMounts } from './staged-mounts';
@@ -32,6 +33,7 @@ const killMs = 10_000;
 export interface ContainerDependencies extends SandboxDependencies {
   readonly images: ImageStore;
   readonly logger: Logger;
+  readonly savedFiles: NativeSavedFiles;
   readonly supervisor: ContainerSupervisor;
   /** The name under which a container of this node holds its image: nodes may share images. */
   readonly user: (containerId: string) => string;
@@ -45,7 +47,7 @@ export class Containers {
   constructor(private readonly dependencies: ContainerDependencies) {}
 
   async create(sandboxId: string, sandbox: SandboxConfig, config: ContainerConfig): Promise<ContainerRecord> {
-    const { records, images, user, clock } = this.dependencies;
+    const { records, images, user, clock, savedFiles } = this.dependencies;
     const taken = records.named(sandbox.pod, config);
     if (taken !== undefined) {
       if ((await this.status(taken)).state !== 'created') {
@@ -58,7 +60,8 @@ export class Containers {
     await Promise.all(config.mounts.map(({ hostPath }) => makeMissing(hostPath)));
     await checkSharedMounts(config.mounts);
     const id = newId();
-    const { imageId, layers, config: image } = await images.rootfs(config.image, user(id));
+    const savedImage = config.savedFiles === undefined ? undefined : await savedFiles.readImageId(config.savedFiles);
+    const { imageId, layers, config: image } = await images.rootfs(savedImage ?? config.image, user(id));
     const record: ContainerRecord = {
       id,
       sandboxId,
@@ -146,11 +149,12 @@ export class Containers {
   }
 
   private async launch(record: ContainerRecord, attach?: () => Promise<void>): Promise<void> {
-    const { layout, runtime, syscalls, records, clock } = this.dependencies;
+    const { layout, runtime, syscalls, records, clock, savedFiles } = this.dependencies;
     const { id, sandboxId } = record;
     // Undo an interrupted start.
     if (await runtime.knows(id)) await runtime.delete(id);
     await unmount(syscalls, layout.rootfs(id));
+    if (record.config.savedFiles !== undefined) await savedFiles.moveInto(id, record.config.savedFiles);
     const hasUserNamespace = records.sandboxes.get(sandboxId)?.firstHostId !== undefined;
     const created = await (hasUserNamespace ? this.createInUserNamespace(record) : this.createProcess(record));
     const [main, supervisor] = await Promise.all([processRef(created.pid), processRef(created.supervisor)]);

@@ -8,6 +8,8 @@ export class Layout {
   readonly exits: string;
   readonly containers: string;
   readonly sandboxes: string;
+  /** Has a directory for each name of `SavedFiles`. */
+  readonly savedFiles: string;
   /** The root file system of all pause processes. */
   readonly pause: string;
 
@@ -16,6 +18,7 @@ export class Layout {
     this.exits = path.join(root, 'exits');
     this.containers = path.join(root, 'containers');
     this.sandboxes = path.join(root, 'sandboxes');
+    this.savedFiles = path.join(root, 'saved-files');
     this.pause = path.join(root, 'pause');
   }
 

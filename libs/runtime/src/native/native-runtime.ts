@@ -30,6 +30,7 @@ import {
   type RuntimeInfo,
   type SandboxConfig,
   type SandboxStatus,
+  type SavedFiles,
 } from '../container-runtime';
 import { ImageVolumes } from '../image-volumes';
 import { isLocalImage } from '../local-image';
@@ -70,6 +71,11 @@ export class NativeRuntime implements ContainerRuntime {
   readonly allocatableCgroup: HostAllocatableCgroup;
   readonly podCgroups: HostPodCgroups;
   readonly hasCgroupForEachPod = true;
+  readonly savedFiles: SavedFiles = {
+    save: async (id, name) => (await this.services()).savedFiles.save(await this.container(id), name),
+    list: async () => (await this.services()).savedFiles.list(),
+    remove: async (name) => (await this.services()).savedFiles.remove(name),
+  };
   private readonly ports: PodPorts;
   private readonly layout: Layout;
   private readonly hub: EventHub;

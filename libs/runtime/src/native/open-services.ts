@@ -18,6 +18,7 @@ import { findPrograms, type WantedPrograms } from './oci-runtime/find-programs';
 import { type ContainerSupervisor } from './oci-runtime/supervisor';
 import { NativeRecords } from './records';
 import { type SandboxDependencies, preparePause, Sandboxes } from './sandboxes';
+import { NativeSavedFiles } from './saved-files';
 import { removeStagedMounts } from './staged-mounts';
 import { SyscallHelper } from './syscall-helper';
 import { settleUnfinished } from './unfinished';
@@ -30,6 +31,7 @@ export interface NativeServices extends SandboxDependencies {
   readonly supervisor: ContainerSupervisor;
   readonly sandboxes: Sandboxes;
   readonly containers: Containers;
+  readonly savedFiles: NativeSavedFiles;
 }
 
 /** The limit of concurrent starts, which mostly need CPU time. */
@@ -67,12 +69,15 @@ export async function openServices(options: NativeRuntimeOptions, layout: Layout
   const prefix = `${createHash('sha256').update(options.directory).digest('hex').slice(0, 12)}-`;
   const user = (id: string): string => `${prefix}${id}`;
   const sandboxes = new Sandboxes(dependencies);
-  const containers = new Containers({ ...dependencies, supervisor, images, user, logger });
+  const savedFiles = new NativeSavedFiles({ layout, syscalls, images, user });
+  const containers = new Containers({ ...dependencies, supervisor, images, user, logger, savedFiles });
   try {
     await settleUnfinished(dependencies);
     await removeLeftovers(dependencies, sandboxes);
+    await savedFiles.removeLeftovers();
+    const holders = new Set([...records.containers.keys(), ...(await savedFiles.list())].map(user));
     for (const known of await images.users()) {
-      if (known.startsWith(prefix) && !records.containers.has(known.slice(prefix.length))) await images.release(known);
+      if (known.startsWith(prefix) && !holders.has(known)) await images.release(known);
     }
     // Otherwise the first sandbox does it, so that a runtime that only prepares the machine leaves no table.
     if (records.sandboxes.size > 0) await sandboxes.applyFilter();
@@ -81,7 +86,7 @@ export async function openServices(options: NativeRuntimeOptions, layout: Layout
     await Promise.all([images.close(), syscalls.close()]);
     throw error;
   }
-  return { ...dependencies, supervisor, images, sandboxes, containers };
+  return { ...dependencies, supervisor, images, sandboxes, containers, savedFiles };
 }
 
 async function privilegeError(): Promise<string> {

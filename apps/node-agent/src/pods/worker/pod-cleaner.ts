@@ -3,6 +3,7 @@ import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { hasReason } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
+import { InheritedFiles } from '../../containers/inherited-files';
 import { ImageManager } from '../../images/image-manager';
 import { PodAddressPool } from '../../node/pod-addresses';
 import { ProbeManager } from '../../probes/probe-manager';
@@ -25,6 +26,7 @@ export class PodCleaner {
     private readonly probes: ProbeManager,
     private readonly observer: PodObserver,
     private readonly starts: ContainerStarts,
+    private readonly inherited: InheritedFiles,
     private readonly volumes?: VolumeManager,
   ) {}
 
@@ -71,6 +73,7 @@ export class PodCleaner {
   private async cleanUp(worker: PodWorker): Promise<void> {
     const { uid } = worker;
     this.statuses.forget(uid);
+    await this.inherited.leaveToSuccessor(worker.current);
     await this.removeContainers(worker);
     // The pod's directory goes last: after a crash, the next agent finds the cgroup only through it.
     await this.runtime.podCgroups?.remove(uid);
@@ -78,6 +81,7 @@ export class PodCleaner {
     this.addresses.release(uid);
     this.images.forget(uid);
     this.starts.forget(uid);
+    this.inherited.forget(uid);
     this.probes.metrics.forget(uid);
     worker.passes.wakeIn(Infinity);
     worker.dispatch({ type: 'cleaned' });

@@ -6,6 +6,7 @@ import { isPodTerminal } from '#pods';
 import { type ContainerRuntime, type ContainerStatus, type RuntimeEvent, type SandboxStatus } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../../config';
+import { InheritedFiles } from '../../containers/inherited-files';
 import { KubeletMetrics } from '../../instrumentation/kubelet-metrics';
 import { mountsPodLogs, PodLogs } from '../../logs/pod-logs';
 import { NodePods } from '../../node/node-pods';
@@ -68,6 +69,7 @@ export class PodManager implements PodControl, OnApplicationBootstrap, OnModuleD
     private readonly resumer: PodResumer,
     private readonly actions: PodActions,
     private readonly logs: PodLogs,
+    private readonly inherited: InheritedFiles,
     private readonly volumes?: VolumeManager,
   ) {
     this.workers = pods.byUid;
@@ -198,6 +200,7 @@ export class PodManager implements PodControl, OnApplicationBootstrap, OnModuleD
       for (const [uid, worker] of this.workers)
         if (fingerprintOf(byPod.get(uid) ?? []) !== worker.fingerprint) worker.wake();
       await this.removeOrphans(sandboxes, containers);
+      await this.inherited.sweep();
     } catch (error) {
       this.logger.warn({ err: error }, 'cannot list containers');
     }

@@ -1,5 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type ContainerRuntime } from '#runtime';
+import { InheritedFiles } from '../../containers/inherited-files';
 import { LocalNode } from '../../node/local-node';
 import { decideTermination } from '../../pod-model/decide-termination';
 import { type Decision } from '../../pod-model/pod-action';
@@ -31,6 +32,7 @@ export class PodSuspender {
     private readonly probes: ProbeManager,
     private readonly observer: PodObserver,
     private readonly actions: PodActions,
+    private readonly inherited: InheritedFiles,
   ) {}
 
   /** A requested suspension waits while containers are being stopped for another reason: the pod may be about to end by itself. */
@@ -73,7 +75,10 @@ export class PodSuspender {
       return;
     }
     const kept = containers.filter(({ name }) => suspension.kept.has(name));
-    for (const container of containers) if (!kept.includes(container)) await this.runtime.removeContainer(container.id);
+    const interrupted = containers.filter((container) => !kept.includes(container));
+    await this.inherited.keepForResumption(worker.current, interrupted);
+    // The oldest first, so that a repeated pass does not take an old container for the latest.
+    for (const { id } of interrupted.toReversed()) await this.runtime.removeContainer(id);
     for (const { id } of sandboxes)
       if (!kept.some(({ sandboxId }) => sandboxId === id)) await this.runtime.removeSandbox(id);
     this.writeStatus(worker, suspension, { ...view, sandboxes: [], containers: kept, startErrors: new Map() });
