@@ -80,6 +80,38 @@ export function describeDailyCommands(cluster: NestorCluster): void {
       expect(await sh('compose cp src web:/copy; compose cp web:/copy/deep back; cat back/ä')).toBe('one\n');
     });
 
+    it("keeps a container's files through stop, start and up, until it is recreated", async () => {
+      const script = `exec 3>&1 >&2; list() { compose exec web ls /copy >&3 || echo gone >&3; }
+        compose stop; compose start; list; compose stop; compose up; list; compose up --force-recreate; list`;
+      expect(await sh(script)).toBe('deep\ndeep\ngone\n');
+    }, 120_000);
+
+    it('goes on watching after a failed start, and then starts the dependents too', async () => {
+      const common = { image: 'nestor-test/daily', stop_grace_period: '0s', expose: [80] };
+      const api = {
+        ...common,
+        command: 'sh /src/main.sh',
+        volumes: ['./failing:/src:ro'],
+        healthcheck: { test: 'test -e /tmp/ready', interval: '1s', retries: 60 },
+        develop: { watch: [{ path: 'failing', action: 'restart' }] },
+      };
+      const client = { ...common, command: 'sleep 600', depends_on: { api: { condition: 'service_healthy' } } };
+      writeFileSync(join(cwd, 'failing.yaml'), JSON.stringify({ name: 'failing', services: { api, client } }));
+      await sh("mkdir failing; echo 'if then' >failing/main.sh");
+      const watcher = spawn(process.execPath, [nestor, 'compose', '-f', 'failing.yaml', 'watch'], { cwd, env });
+      let output = '';
+      for (const stream of [watcher.stdout, watcher.stderr]) stream.on('data', (chunk) => (output += String(chunk)));
+      try {
+        await eventually(() => expect(output).toContain('Watch enabled'), 60_000);
+        expect(output).toContain('syntax error');
+        await sh("echo 'touch /tmp/ready; exec sleep 600' >failing/main.sh");
+        await eventually(() => expect(output).toContain('Service client created'), 60_000);
+      } finally {
+        watcher.kill();
+      }
+      await sh('compose -f failing.yaml down');
+    }, 150_000);
+
     it('syncs changes, and keeps them across a restart', async () => {
       const watcher = spawn(process.execPath, [nestor, 'compose', 'watch'], {
         cwd,

@@ -1,15 +1,16 @@
 // Stops and starts workloads. A stopped service keeps its ended pods, and with them its logs and exit codes, but holds no ports.
+// On a cluster of `nestor up`, the pods that replace them inherit the files of their containers.
 import { randomUUID } from 'node:crypto';
 import { type Deployment, type DeploymentSpec, type Job, type JobSpec, type PodSpec, resources } from '#api';
 import { type Manifest, roleLabel } from '#compose';
 import { workloadAnnotations } from '#compose/releases';
 import { ignoring, isConditionTrue, jsonEquals } from '#machinery';
-import { deadlineGraceAnnotation, isPodTerminal, signalAnnotation } from '#pods';
+import { deadlineGraceAnnotation, isPodTerminal, leaveFilesAnnotation, signalAnnotation } from '#pods';
 import { splitByService } from '../state/pod-members';
 import { type LivePod, podStateOf } from '../state/pod-state';
 import { type LiveObject, type ProjectObjects, shownName } from '../state/project-objects';
 import { pinImages, syncedAnnotation } from '../state/revisions';
-import { type LiveWorkload, selectPods } from '../state/service-state';
+import { type LiveWorkload, revisionAnnotation, selectPods } from '../state/service-state';
 
 /** On a stopped workload: the replicas that a Deployment had. In the node selector of a stopped DaemonSet, it matches no node. */
 const stoppedKey = 'compose.nestor.dev/stopped';
@@ -67,7 +68,6 @@ export async function listPods(objects: ProjectObjects, workload: LiveWorkload):
 /** Docker removes the newest containers, so clients keep the addresses that they know. A ReplicaSet compares ages only roughly. */
 export async function keepOldestPods(objects: ProjectObjects, workload: LiveWorkload, count: number): Promise<void> {
   if (count >= ((workload.spec as Deployment['spec'])?.replicas ?? 0)) return;
-  const createdAt = ({ metadata }: LivePod): number => Date.parse(metadata?.creationTimestamp ?? '');
   const pods = (await listPods(objects, workload)).filter(({ metadata }) => !metadata?.deletionTimestamp);
   const annotations = { 'controller.kubernetes.io/pod-deletion-cost': '-1' };
   for (const pod of pods.sort((a, b) => createdAt(a) - createdAt(b)).slice(count))
@@ -168,28 +168,47 @@ export async function startWorkload(objects: ProjectObjects, workload: LiveWorkl
   if (workload.kind === 'Job') {
     const isFinished = ['Complete', 'Failed'].some((type) => isConditionTrue((workload as Job).status, type));
     const hasEnded = isStopped(workload) || isFinished || (pods.length > 0 && pods.every(hasExited));
-    if (hasEnded) await repeatJob(objects, workload);
-    else if (hasExitedReplica(workload, pods)) await replaceJobKeepingPods(objects, workload);
-    else {
+    if (!hasEnded && !hasExitedReplica(workload, pods)) {
       if (isWithdrawn(workload)) await objects.patch(workload, { metadata: { annotations: { [withdrawnKey]: null } } });
       return false;
     }
+    await leaveFiles(objects, pods.filter(hasExited), (workload as Job).spec?.completions ?? 1);
+    await (hasEnded ? repeatJob : replaceJobKeepingPods)(objects, workload);
     return true;
   }
   if (!isStopped(workload)) {
     // A member of a shared pod that has completed is no reason to restart the others.
     const hasFailed = (pod: LivePod) => hasExited(pod) && podStateOf(pod, objects.clock.now()).exitCode !== 0;
     const exited = pods.filter((pod) => hasExited(pod) || splitByService(pod).some(hasFailed));
+    await leaveFiles(objects, exited, exited.length);
     await objects.remove(exited);
     return exited.length > 0;
   }
+  const replicas = Number(workload.metadata?.annotations?.[stoppedKey]);
+  await leaveFiles(objects, pods, replicas);
   await objects.remove(pods);
-  const spec =
-    workload.kind === 'Deployment'
-      ? { paused: null, replicas: Number(workload.metadata?.annotations?.[stoppedKey]) }
-      : markDaemonSet(workload, null);
+  const spec = workload.kind === 'Deployment' ? { paused: null, replicas } : markDaemonSet(workload, null);
   await objects.patch(workload, { metadata: { annotations: { [stoppedKey]: null } }, spec });
   return true;
+}
+
+/**
+ * Lets the next pods of the same revision inherit the files of the newest `count` pods, once these are deleted. A recreated service has
+ * another revision, and so starts from its image. On servers nothing is inherited, because a release must run exactly its images.
+ */
+export async function leaveFiles(
+  objects: ProjectObjects,
+  pods: readonly (LivePod & LiveObject)[],
+  count: number,
+): Promise<void> {
+  if (objects.directory === undefined) return;
+  const annotations = { [leaveFilesAnnotation]: revisionAnnotation };
+  for (const pod of pods.toSorted((a, b) => createdAt(b) - createdAt(a)).slice(0, count))
+    await objects.patch(pod, { metadata: { annotations } });
+}
+
+function createdAt({ metadata }: LivePod): number {
+  return Date.parse(metadata?.creationTimestamp ?? '');
 }
 
 /** Whether one of the Job's pods has exited, and no other pod has taken its place. */

@@ -19,6 +19,7 @@ import {
   isRunningJob,
   isStopped,
   keepOldestPods,
+  leaveFiles,
   listPods,
   overlaps,
   replaceJobKeepingPods,
@@ -38,7 +39,7 @@ import {
   withPinAnnotation,
   withStamp,
 } from '../state/revisions';
-import { type LiveWorkload, selectPods } from '../state/service-state';
+import { type LiveWorkload, revisionAnnotation, selectPods } from '../state/service-state';
 import { type ServiceChange } from './describe-changes';
 import { type PlannedService } from './files-content';
 import { isRecreated, keepsDeployedImages, memberNames, type UpRequest } from './up-flags';
@@ -164,8 +165,14 @@ export class Convergence {
       return objects.apply(workload, await this.withNewPods(service, live));
     }
     if (isStopped(live) && live.kind === 'Deployment') {
-      await objects.remove(await listPods(objects, live));
-      await objects.apply(workload, await this.withNewPods(service, live));
+      const pods = await listPods(objects, live);
+      await leaveFiles(objects, pods, (workload as Deployment).spec?.replicas ?? 1);
+      await objects.remove(pods);
+      const started = await this.withNewPods(service, live);
+      // The files go to pods of the same revision.
+      const revision = live.spec?.template.metadata?.annotations?.[revisionAnnotation];
+      Object.assign(started.spec?.template.metadata?.annotations ?? {}, revision && { [revisionAnnotation]: revision });
+      await objects.apply(workload, started);
       return 'started';
     }
     const isStarted = live.kind === 'Job' ? await this.startJob(service, live) : await startWorkload(objects, live);
