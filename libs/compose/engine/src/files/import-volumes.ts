@@ -47,6 +47,8 @@ interface VolumeImport {
 }
 
 const POD_START_MS = 600_000;
+/** Larger IDs need an extension of the format, which BusyBox's tar skips. */
+const MAX_PLAIN_TAR_ID = 2_097_151;
 const POD_LIFETIME_SECONDS = 86_400;
 const role = 'volume-import';
 const mountPath = '/nestor-volume';
@@ -191,11 +193,11 @@ async function copy(session: Session, volume: VolumeImport, files: ContainerFile
   await files.run(['sh', '-ec', scripts.replace]);
   await setState(session, volume, 'complete');
   session.reporter.say(`Volume ${volume.key} imported: ${formatBytes(bytes)}`);
-  await warnIfOverfull(session, volume, bytes);
+  await reportOverfull(session, volume, bytes);
 }
 
 /** A local volume takes more than its size, so the copy succeeds. Docker tells the size of a volume only by sending it. */
-async function warnIfOverfull({ objects, reporter }: Session, { key, claim }: VolumeImport, bytes: number) {
+async function reportOverfull({ objects, reporter }: Session, { key, claim }: VolumeImport, bytes: number) {
   const { name } = claim.metadata;
   const live = (await objects.find(claim.kind, name)) as PersistentVolumeClaim | undefined;
   const size = live?.spec?.resources?.requests?.['storage'];
@@ -229,9 +231,17 @@ async function receive({ reporter }: Session, { key }: VolumeImport, files: Cont
   };
   if (largest !== undefined && (await differs('%s', [[String(largest.size), largest.path]])))
     throw new UserError(`the image's tar has cut off a file of ${key}; add --image debian`);
-  const causes = 'a cluster without root needs subordinate IDs, and IDs above 2097151 need --image debian';
-  if (await differs('%u:%g', [...owners]))
-    reporter.note(undefined, `files of ${key} have lost their owners; ${causes}`);
+  if (!(await differs('%u:%g', [...owners]))) return bytes;
+  // If small IDs are lost too, the cluster has no such users, so no container can run as one of them either.
+  const smallOwners = [...owners].filter(([owner]) => owner.split(':').every((id) => Number(id) <= MAX_PLAIN_TAR_ID));
+  if (!(await differs('%u:%g', smallOwners)))
+    throw new UserError(
+      `files of ${key} would lose their owners, whose IDs are above ${MAX_PLAIN_TAR_ID}; add --image debian. A cluster without root also needs these IDs among its subordinate IDs`,
+    );
+  reporter.note(
+    undefined,
+    `files of ${key} have lost their owners, because the cluster lacks subordinate IDs for them`,
+  );
   return bytes;
 }
 
