@@ -35,7 +35,7 @@ export function withFoundProject<T>(options: ClusterOptions & { volumes?: boolea
 
 /**
  * For commands that start services from the files. In a terminal, it offers to start a cluster if none runs, and to run a copy instead of
- * replacing the services of another worktree.
+ * taking the project over from another directory.
  * @param check finds mistakes in the flags before anything is changed
  */
 export function withStartedProject(
@@ -56,12 +56,13 @@ export function withStartedProject(
       throw new UserError('--empty-volumes is for a new copy; add --copy NAME');
     const project = load(selection);
     if (project.selected.length === 0)
-      return selection.source.note(undefined, 'all services have profiles; select one with --profile');
+      throw new UserError('nothing was started, because all services have profiles; select one with --profile');
     const offered = await withSession(options, selection, project, async (session) => {
-      const asks = session.cluster.local?.copies && selection.copy === undefined && options.copy !== false;
-      const name = asks ? await engine.confirmWorktree(session, project, options) : undefined;
-      if (name === undefined) await use(session, await adaptToCopy(session, project, options));
-      return name;
+      const name = await engine.offerCopy(session, project, options);
+      if (name !== undefined) return name;
+      const confirmed = await engine.confirmStart(session, project, options);
+      await use(confirmed, await adaptToCopy(confirmed, project, options));
+      return undefined;
     });
     if (offered !== undefined) await withStartedProject(named, { ...options, copy: offered }, use, check);
   });
@@ -90,9 +91,10 @@ function withSession<T>(
     const isShared = cluster.local?.isServer !== false;
     const names = files && isShared ? await Promise.all(files.map(engine.nameInRepository)) : files;
     const namespace = selectNamespace(name, selection, options);
+    const directory = isShared ? undefined : engine.describeWorkingDirectory(source, options);
     return use({
       cluster,
-      objects: new engine.ProjectObjects(cluster.client, systemClock, name, namespace, names, files),
+      objects: new engine.ProjectObjects(cluster.client, systemClock, name, namespace, names, files, directory),
       source,
       copy,
       reporter: reporterFor(source.note, options),

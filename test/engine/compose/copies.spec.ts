@@ -76,9 +76,8 @@ describe('three worktrees of one project, without root', () => {
     expect(stdout.trim().split('\n')).toEqual([expect.stringContaining(` 127.0.0.1:${port} `)]);
   });
 
-  it('names --copy before a second worktree replaces the services', async () => {
-    const { stderr } = await compose(fix, '-p', 'branches', 'up', '--dry-run');
-    expect(stderr).toContain('--copy fix runs a copy beside them');
+  it("names --copy, and does not let a second worktree take the first one's data", async () => {
+    await expect(compose(fix, '-p', 'branches', 'up', '--yes')).rejects.toThrow('--copy fix runs a copy beside them');
   });
 
   it('gives each copy its own code, and the rows that the original had while it was written to', async () => {
@@ -151,7 +150,7 @@ describe('three worktrees of one project, without root', () => {
     await run(...asUser(main, 'git', 'worktree', 'move', '../moved', `../${fix}`));
     cpSync(join(__dirname, 'projects/branches'), join(user.home, 'elsewhere'), { recursive: true });
     const removal = compose('elsewhere', '-p', 'branches', 'down', '--volumes');
-    await expect(removal).rejects.toThrow('--no-copy for the original');
+    await expect(removal).rejects.toThrow('To accept this, add --no-copy');
     await expect(compose(main, '--copy', 'typo', 'logs')).rejects.toThrow('has no copy typo');
   });
 

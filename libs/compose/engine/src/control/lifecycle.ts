@@ -14,6 +14,8 @@ import { checkServiceNames } from '../state/replicas';
 import { describeClaimDeletions } from '../state/retained-data';
 import { dependsOnAnnotation, renewPods } from '../state/revisions';
 import { describeProject, planDialog, type Session } from '../state/session';
+import { describeTarget } from '../state/target';
+import { findDeletionRisks } from './directory-risks';
 import {
   checkWholePods,
   formatServices,
@@ -104,10 +106,14 @@ export function restart(session: Session, named: Named, options: RestartOptions)
         const how = `restarts, and ${rolling.includes(workload) ? 'keeps serving' : 'is unavailable'} meanwhile`;
         return `${serviceOf(workload)} ${workload.kind === 'Job' ? 'runs again' : how}`;
       };
-      const lines = [
-        ...workloads.map(describe),
-        'Volumes keep their data. Other files that the containers have written are lost.',
-      ];
+      const renewed = workloads.filter(
+        (one) => session.objects.directory === undefined || rolling.includes(one) || one.kind === 'DaemonSet',
+      );
+      const lost =
+        renewed.length === workloads.length ? 'the containers' : `the containers of ${formatServices(renewed)}`;
+      const files =
+        renewed.length === 0 ? 'The containers keep their files.' : `Other files that ${lost} have written are lost.`;
+      const lines = [...workloads.map(describe), `Volumes keep their data. ${files}`];
       return { kind: 'compose-restart', lines };
     },
     apply: async (_, { all, rolling }) => {
@@ -159,12 +165,14 @@ export async function kill(session: Session, named: Named, options: { signal: st
   const { objects, cluster, services, owned } = selection;
   const pods = await listRunningPods(selection);
   if (pods.length === 0) return selection.reporter.say('No container to kill');
-  if (cluster.local === undefined)
-    session.reporter.note(undefined, 'only nodes with this version of Nestor send the signal');
   if (options.signal === 'SIGKILL') {
     checkWholePods(owned, named);
     return stopServices(selection, { isKilled: true });
   }
+  if (cluster.local === undefined && (await describeTarget(cluster, objects.namespace)).hasKubelets === true)
+    throw new UserError(
+      `this cluster has kubelets, which cannot send ${options.signal}; send it with: nestor compose exec SERVICE kill -s ${options.signal.replace(/^SIG/, '')} 1`,
+    );
   for (const pod of pods) {
     const members = splitByService(pod).filter((member) => services.includes(serviceOf(member) ?? ''));
     await objects.patch(pod, { metadata: { annotations: signalRequest(options.signal, members) } });
@@ -180,7 +188,8 @@ export async function rm(session: Session, named: Named, options: RemoveOptions)
       if (services.length === 0) return { kind: 'rm', lines: ['No stopped containers'] };
       const reliesOn = [...workloads, ...claims].map(({ metadata }) => metadata?.uid);
       const lines = [`Going to remove ${services.join(', ')}`];
-      return { kind: 'rm', lines, deletes, reliesOn, question: 'Are you sure?', asksScripts: true };
+      const risks = findDeletionRisks(session, [...workloads, ...claims]);
+      return { kind: 'rm', lines, risks, deletes, reliesOn, question: 'Are you sure?', asksScripts: true };
     },
     apply: async (_, { selection, services, workloads }) => {
       if (services.length === 0) return;

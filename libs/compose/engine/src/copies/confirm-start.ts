@@ -5,6 +5,7 @@ import { findTakeoverRisks, suggestCopyName } from '../control/directory-risks';
 import { ProjectObjects } from '../state/project-objects';
 import { describeProject, planDialog, type Session } from '../state/session';
 import { findOriginalAddresses } from './original-addresses';
+import { checkCopyIsFree } from './record-copy';
 import { findSharedFiles } from './shared-files';
 
 type StartFlags = PlanFlags & { readonly removeOrphans?: boolean };
@@ -31,6 +32,7 @@ export async function confirmStart(session: Session, project: Project, flags: St
   const { objects, copy, reporter } = session;
   const { client, clock, namespace, files, paths, directory } = objects;
   if (directory === undefined) return session;
+  if (copy !== undefined) checkCopyIsFree(copy, directory.path);
   const collect = async (): Promise<{ takeovers: Risk[]; risks: Risk[] }> => {
     const owned = await objects.owned();
     const takeovers = findTakeoverRisks(session, project, owned, flags);

@@ -31,11 +31,8 @@ export async function recordCopy(
   );
   const update = (records: readonly CopyRecord[]): readonly CopyRecord[] => {
     const known = records.find((one) => isSameCopy(one, copy)) ?? copy;
+    checkCopyIsFree(known, directory);
     const isPresent = existsSync(known.directory);
-    if (isPresent && !belongsTo(known, directory))
-      throw new UserError(
-        `the copy ${copy.name} of ${copy.project} belongs to ${known.directory}; run the command there, or choose another name`,
-      );
     const place = isPresent ? known : { ...copy, directory, worktree: locateInWorktree(directory) };
     const directoryId = identifyDirectory(place.directory).id;
     const next = { ...place, ...(directoryId && { directoryId }), images: [...new Set([...known.images, ...built])] };
@@ -43,6 +40,14 @@ export async function recordCopy(
   };
   const records = await host.readRecords();
   if (!jsonEquals(update(records), records)) await host.updateRecords(update);
+}
+
+/** @throws UserError if the copy belongs to another directory that still exists. No flag accepts that */
+export function checkCopyIsFree(copy: CopyRecord, directory: string): void {
+  if (existsSync(copy.directory) && !belongsTo(copy, directory))
+    throw new UserError(
+      `the copy ${copy.name} of ${copy.project} belongs to ${copy.directory}; run the command there, or choose another name`,
+    );
 }
 
 /**

@@ -1,13 +1,10 @@
 import { statSync } from 'node:fs';
-import { locateFiles } from '#compose';
 import { UserError } from '#machinery';
 import { type PlanFlags, runPlan } from '#plans';
 import { down, type DownOptions } from '../control/down';
 import { type CopyHost, type CopyRecord, isSameCopy, namespaceOfCopy } from '../state/copy-host';
-import { hasPods, isClaim, ProjectObjects } from '../state/project-objects';
+import { isClaim, ProjectObjects } from '../state/project-objects';
 import { planDialog, type Session } from '../state/session';
-import { findStartingWorktree } from './second-worktree';
-import { type CopyFlags, findDirectory } from './select-copy';
 
 const movedAdvice =
   'To keep a copy whose directory was moved, first run nestor compose up --copy NAME in its new place';
@@ -16,12 +13,10 @@ const movedAdvice =
 export async function downProjectOrCopy(
   session: Session,
   named: readonly string[],
-  options: DownOptions & Pick<CopyFlags, 'copy'>,
+  options: DownOptions,
 ): Promise<void> {
   const { copy, cluster } = session;
   const host = cluster.local?.copies;
-  if (copy === undefined && host !== undefined && options.copy !== false)
-    await checkOriginalIsMeant(session, host, options.volumes === true);
   if (copy === undefined || host === undefined || named.length > 0 || options.volumes !== true)
     return down(session, named, options);
   if (!(await host.readRecords()).some((one) => isSameCopy(one, copy)))
@@ -39,30 +34,8 @@ export async function downProjectOrCopy(
 }
 
 /**
- * Warns if another worktree has started the project. Scripts of earlier versions may rely on removing it from here.
- * @throws UserError for the volumes of a project that has copies, because the command may be meant for a copy that was moved or never started
- */
-async function checkOriginalIsMeant(session: Session, host: CopyHost, deletesVolumes: boolean): Promise<void> {
-  const { client, clock, project, namespace } = session.objects;
-  const source = { ...session.source, note: () => undefined };
-  const directory = findDirectory(source);
-  const files = directory === undefined ? [] : locateFiles(source);
-  const here = new ProjectObjects(client, clock, project, namespace, files);
-  const affected = (await here.owned()).filter((one) => hasPods(one) || isClaim(one));
-  // A `run` from here marks some of the objects as its own, so one object of another worktree suffices.
-  const worktree = directory && findStartingWorktree(here, directory, files, affected);
-  const isFromHere = !worktree && affected.some((one) => here.sharesFileWith(one));
-  if (affected.length === 0 || isFromHere) return;
-  if (deletesVolumes && (await host.readRecords()).some((one) => one.originalNamespace === namespace))
-    throw new UserError(
-      `this would delete the volumes of the original ${project}, which was started from other files; add --copy NAME for a copy, or --no-copy for the original`,
-    );
-  if (worktree) session.reporter.note(undefined, `this is ${project} as the worktree ${worktree} has started it`);
-}
-
-/**
  * Removes the copies whose directory is gone, with their volumes. Resolves with them, also in a dry run.
- * @throws UserError without a terminal and without `yes`, because a directory that was moved with `mv` also seems to be gone
+ * @throws UserError without a terminal and without `yes`, because a directory that `mv` has moved far also seems to be gone
  */
 export async function pruneCopies(
   session: Omit<Session, 'objects'>,
@@ -125,8 +98,8 @@ export function isDirectoryGone({ directory }: CopyRecord): boolean {
 
 /** A session without files, which means everything in the copy's namespace. */
 function openWhole(session: Session, copy: CopyRecord): Session {
-  const { client, clock } = session.objects;
-  const objects = new ProjectObjects(client, clock, copy.project, namespaceOfCopy(copy));
+  const { client, clock, directory } = session.objects;
+  const objects = new ProjectObjects(client, clock, copy.project, namespaceOfCopy(copy), undefined, [], directory);
   return { ...session, objects, project: undefined };
 }
 

@@ -2,9 +2,11 @@ import { renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { convertProject, loadProject } from '#compose';
 import { localCluster, withFiles } from '../../../src/project.fixture';
-import { checkSharedFiles } from './shared-files';
+import { checkSharedFiles, findSharedFiles } from './shared-files';
 
-/** The warnings for a service that mounts `./data` at `/data`. */
+const names = { name: 'fix', project: 'shop', originalNamespace: 'shop', projectNames: [], images: [] };
+
+/** The notes and the names of the risks for a service that mounts `./data` at `/data`. */
 function check(
   file: string,
   imageVolumes: string[],
@@ -18,16 +20,16 @@ function check(
     prepare?.(directory);
     const project = loadProject({ cwd: directory, env: {}, note: () => undefined });
     const { services } = convertProject({ project, target: localCluster, note: () => undefined });
-    const names = { name: 'fix', project: 'shop', originalNamespace: 'shop', projectNames: [], images: [] };
-    const warnings: string[] = [];
+    const copy = { ...names, directory, ownsDirectory };
+    const found = findSharedFiles(project, copy, []).map(({ name }) => name);
     checkSharedFiles(services, {
       project,
-      copy: { ...names, directory, ownsDirectory },
+      copy,
       imageVolumes: new Map([['db', imageVolumes]]),
       isNew: true,
-      note: (_, text) => void warnings.push(text),
+      note: (_, text) => void found.push(text),
     });
-    return warnings;
+    return found;
   });
 }
 
@@ -56,8 +58,35 @@ it("refuses a symbolic link from the copy's own directory to a database elsewher
   });
 });
 
-it('names any other directory that it shares', () => {
-  expect(check('file', [], false)).toEqual([expect.stringContaining('shares the files')]);
+it('makes a risk of any other directory that it shares', () => {
+  expect(check('file', [], false)).toEqual(['shared-files:db/data']);
+});
+
+it.each([
+  ['a path outside its directory', '/srv/uploads:/files', 1],
+  ['a volume that binds a directory', 'bound:/files', 1],
+  ['an NFS export', 'remote:/files', 1],
+  ['a read-only mount', '/srv/uploads:/files:ro', 0],
+  ['a socket', '/var/run/docker.sock:/docker.sock', 0],
+  ['its own directory', '.:/app', 0],
+])('counts the risks of %s, and asks only before the copy has the mount', (_, mount, count) => {
+  const volumes = {
+    bound: { driver_opts: { type: 'none', o: 'bind', device: '/srv/uploads' } },
+    remote: { driver_opts: { type: 'nfs', o: 'addr=nas', device: ':/uploads' } },
+  };
+  withFiles(JSON.stringify({ services: { web: { image: 'web', volumes: [mount] } }, volumes }), (directory) => {
+    const project = loadProject({ cwd: directory, env: {}, note: () => undefined });
+    const { services } = convertProject({ project, target: localCluster, note: () => undefined });
+    const copy = { ...names, directory, ownsDirectory: true };
+    expect(findSharedFiles(project, copy, [])).toHaveLength(count);
+    expect(
+      findSharedFiles(
+        project,
+        copy,
+        services.map(({ workload }) => workload),
+      ),
+    ).toEqual([]);
+  });
 });
 
 it('says that a data directory of its own starts without the data', () => {

@@ -1,1 +1,0 @@
-export { locateInWorktree } from '../state/worktrees';
