@@ -59,6 +59,13 @@ it('ends before a later release begins, which then has new volumes', async () =>
   expect(await listReleases(shop.session().objects)).toMatchObject([{ number: 1, isCurrent: true }]);
 });
 
+it('is undone by an up that repeats the release ahead of it', async () => {
+  const changed = { ...file, services: { db, web: { ...web, image: 'web:2' } } };
+  const up = () => shop.up(changed);
+  expect(await enqueue(up, () => shop.down(changed, { named: ['web'] }), up)).toEqual(['done', 'done', 'done']);
+  expect(await shop.list('Deployment')).toEqual(['deployment/db', 'deployment/web']);
+});
+
 it('cancels the releases of its plan', async () => {
   const outcomes = await enqueue(
     () => shop.up({ ...file, services: { db, web, mail: { image: 'mail', restart: 'always' } } }),

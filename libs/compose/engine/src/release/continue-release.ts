@@ -13,7 +13,7 @@ import {
   terminalText,
   UserError,
 } from '#machinery';
-import { Changes } from '../state/changes';
+import { watchUntil } from '../state/changes';
 import { ProjectObjects } from '../state/project-objects';
 import { type ApiSession } from '../state/session';
 import { carryOut, isOutage } from './carry-out';
@@ -83,27 +83,14 @@ function openSession(
   };
 }
 
-async function readContent(release: Stored<Release>, access: ControllerAccess): Promise<Content> {
-  const secret = await waitForSecret(release, access, release.spec.cancel === undefined ? CONTENT_WAIT_MS : 0);
+async function readContent(release: Stored<Release>, { client, clock }: ControllerAccess): Promise<Content> {
+  const { namespace, name } = objectKey(release);
+  const targets = [{ resource: resources.secrets, name }];
+  const timeoutMs = release.spec.cancel === undefined ? CONTENT_WAIT_MS : 0;
+  const read = () => ignoring(client.get(resources.secrets, { namespace, name }), 'NotFound');
+  const secret = await watchUntil({ client, clock, namespace }, { targets, timeoutMs }, read);
   // A copy of an unfinished release, such as one from a backup, has another UID.
   if (secret?.metadata?.ownerReferences?.[0]?.uid !== release.metadata.uid)
     throw new UserError('the Secret with the content of this release is missing; run the command again');
   return unpackContent(Buffer.from(secret.data?.[contentKey] ?? '', 'base64'), release.spec.contentDigest);
-}
-
-async function waitForSecret(release: Stored<Release>, { client, clock }: ControllerAccess, limitMs: number) {
-  const key = objectKey(release);
-  const changes = new Changes({ client, clock, namespace: key.namespace }, [
-    { resource: resources.secrets, name: key.name },
-  ]);
-  const deadline = clock.monotonic() + limitMs;
-  try {
-    for (;;) {
-      const secret = await ignoring(client.get(resources.secrets, key), 'NotFound');
-      if (secret !== undefined || clock.monotonic() >= deadline) return secret;
-      await changes.next(deadline - clock.monotonic());
-    }
-  } finally {
-    changes.close();
-  }
 }

@@ -1,16 +1,15 @@
 // A migration can outlast its release, as after a timeout. Ending it, or its database, could leave the data half converted.
 import { resources } from '#api';
 import { labelValue } from '#compose';
-import { formatDuration, pollUntil, UserError } from '#machinery';
+import { formatDuration, UserError } from '#machinery';
 import { runOnceAnnotation } from '#pods';
 import { recordedDependencies } from '../control/lifecycle';
 import { isRunningJob } from '../control/workload-control';
 import { type Snapshot } from '../control/snapshot';
+import { projectTargets, watchUntil } from '../state/changes';
 import { asJob, hasPods, type LiveObject, type ProjectObjects, serviceOf } from '../state/project-objects';
 import { selectPods } from '../state/service-state';
 import { type Rollout } from './rollout';
-
-const POLL_MS = 1000;
 
 /** The running migrations that the rollout would end, or whose dependencies it would replace. */
 export function selectDisturbedMigrations(rollout: Rollout, { owned, pods }: Snapshot): LiveObject[] {
@@ -31,7 +30,8 @@ export async function waitForMigrations(
     const pods = await objects.list(resources.pods);
     return !migrations.some((job) => hasRunningPod(job, pods));
   };
-  if (await pollUntil(objects.clock, { timeoutMs: limitMs, intervalMs: POLL_MS }, haveEnded)) return;
+  const targets = projectTargets(objects, resources.pods);
+  if (await watchUntil(objects, { targets, timeoutMs: limitMs }, haveEnded)) return;
   const problem = `${migrations.map(serviceOf).join(', ')} of an earlier release is still running after ${formatDuration(limitMs)}`;
   throw new UserError(
     `${problem}, and stopping it could leave its work half done; run the command again when it has ended, or add --replace to stop it`,

@@ -108,6 +108,8 @@ async function findRepeated(
   if (fingerprint === undefined || content.flags.replace === true) return undefined;
   const same = unfinished.findLast(({ spec }) => spec.fingerprint === fingerprint && spec.cancel === undefined);
   if (same === undefined || same === unfinished.at(-1)) return same;
+  // The command is meant to undo a `down` that waits behind that release.
+  if (unfinished.slice(unfinished.indexOf(same)).some(({ spec }) => spec.down !== undefined)) return undefined;
   const isOwn = same.spec.git?.commit === git?.commit && same.spec.author?.username === (await readUsername(objects));
   return isOwn ? same : undefined;
 }

@@ -1,5 +1,6 @@
 import { type Resource } from '#api';
 import { type WatchSelection } from '#client';
+import { labelValue, projectLabel } from '#compose';
 import { ApiError, delay, hasReason, type KubernetesObject } from '#machinery';
 import { POLL_MS, type ProjectObjects } from './project-objects';
 
@@ -12,8 +13,39 @@ const WATCH_MS = 60_000;
 const PROMPT_MS = 20_000;
 const SLOW_POLL_MS = 1000;
 
-export interface WatchTarget extends Omit<WatchSelection, 'namespace'> {
+interface WatchTarget extends Omit<WatchSelection, 'namespace'> {
   readonly resource: Resource<KubernetesObject>;
+}
+
+type WatchAccess = Pick<ProjectObjects, 'client' | 'clock' | 'namespace'>;
+
+/** The project's objects of these resources. */
+export function projectTargets({ project }: ProjectObjects, ...watched: Resource<KubernetesObject>[]): WatchTarget[] {
+  return watched.map((resource) => ({ resource, labels: { [projectLabel]: labelValue(project) } }));
+}
+
+/**
+ * Like `pollUntil`, but checks again only after a change of the targets.
+ * @param recheckMs for a condition that time alone can fulfil: the longest pause between two checks
+ */
+export async function watchUntil<T>(
+  access: WatchAccess,
+  { targets, timeoutMs, recheckMs = Infinity }: { targets: WatchTarget[]; timeoutMs: number; recheckMs?: number },
+  check: () => Promise<T | undefined | false>,
+): Promise<T | undefined> {
+  const changes = new Changes(access, targets);
+  const deadline = access.clock.monotonic() + timeoutMs;
+  try {
+    for (;;) {
+      const found = await check();
+      if (found !== undefined && found !== false) return found;
+      const leftMs = deadline - access.clock.monotonic();
+      if (leftMs <= 0) return undefined;
+      await changes.next(Math.min(leftMs, recheckMs));
+    }
+  } finally {
+    changes.close();
+  }
 }
 
 /**
@@ -30,7 +62,7 @@ export class Changes {
   private fault: unknown;
 
   constructor(
-    private readonly objects: Pick<ProjectObjects, 'client' | 'clock' | 'namespace'>,
+    private readonly objects: WatchAccess,
     private readonly targets: readonly WatchTarget[],
   ) {}
 

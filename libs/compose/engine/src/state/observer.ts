@@ -1,9 +1,8 @@
 import { resources } from '#api';
-import { labelValue, projectLabel } from '#compose';
 import type { ContainerLog, Problem } from '#diagnosis';
 import { type Progress } from '#images/build';
 import { formatDuration, UserError } from '#machinery';
-import { Changes } from './changes';
+import { Changes, projectTargets } from './changes';
 import { listPulls } from './pod-state';
 import { type LiveObject } from './project-objects';
 import { type Observation } from './service-state';
@@ -80,11 +79,7 @@ export class Observer {
   /** Runs a loop that observes the project. Its `pause` lasts until a pod or workload has changed, or time may have changed a state. */
   async whileWatching<T>(loop: (pause: () => Promise<void>) => Promise<T>): Promise<T> {
     const { objects } = this.session;
-    const labels = { [projectLabel]: labelValue(objects.project) };
-    const changes = new Changes(
-      objects,
-      watchedResources.map((resource) => ({ resource, labels })),
-    );
+    const changes = new Changes(objects, projectTargets(objects, ...watchedResources));
     try {
       return await loop(() => changes.next(RECHECK_MS));
     } finally {
