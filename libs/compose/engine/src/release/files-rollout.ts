@@ -160,6 +160,9 @@ async function checkLoadBalancers(
 ): Promise<void> {
   for (const planned of (wanted as Service[]).filter(({ spec }) => spec?.type === 'LoadBalancer')) {
     const key = { namespace: objects.namespace, name: planned.metadata?.name ?? '' };
+    // With the policy Local, only nodes with a ready pod give their address. A pod that gets ready later has not had the whole wait.
+    const pods = await objects.list(resources.pods);
+    const hasReadyPod = pods.some((pod) => serviceOf(pod) === serviceOf(planned) && isPodReady(pod));
     const read = () => objects.client.get(resources.services, key);
     if (await pollUntil(objects.clock, ADDRESS_WAIT, async () => (await read()).status?.loadBalancer?.ingress?.[0]))
       continue;
@@ -170,9 +173,7 @@ async function checkLoadBalancers(
     const problem = `the ports of ${serviceOf(planned)} are not published`;
     observer.endWaiting();
     if (event) throw new UserError(`${problem}: ${reporter.escape(event.message ?? '')}; choose other ports`);
-    // With the policy Local, only nodes with a ready pod give their address.
-    const pods = await objects.list(resources.pods);
-    if (pods.some((pod) => serviceOf(pod) === serviceOf(planned) && isPodReady(pod)))
+    if (hasReadyPod)
       throw new UserError(
         `${problem}, because service/${key.name} has no address; see nestor why service/${key.name} -n ${key.namespace}`,
       );
