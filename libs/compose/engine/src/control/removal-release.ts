@@ -1,7 +1,7 @@
 // On servers, `down` and `rm` wait in the project's queue, so that no release runs between their steps.
 import { describeRelease, type Removal } from '#compose/releases';
+import { errorMessage, hasReason, UserError } from '#machinery';
 import { type Deletion } from '#plans';
-import { UserError } from '#machinery';
 import { type LiveObject } from '../state/project-objects';
 import { createReleaseObject, listReleaseObjects, type LiveRelease, requestCancel } from '../state/release-objects';
 import { type Session } from '../state/session';
@@ -33,7 +33,10 @@ export async function submitRemoval(
 ): Promise<LiveRelease> {
   const { objects, reporter, onRelease } = session;
   // First, so that a refusal cancels nothing, and no later release gets ahead.
-  const release = await createReleaseObject(objects, { command, down: removal });
+  const release = await createReleaseObject(objects, { command, down: removal }).catch((error: unknown) => {
+    if (!hasReason(error, 'Invalid')) throw error;
+    throw new UserError(`${errorMessage(error)}; if the servers are older than this command, upgrade them first`);
+  });
   onRelease?.(`The removal goes on without this command; nestor compose cancel ${release.metadata?.name} ends it.`);
   // The last one first, so that none starts when its predecessor ends.
   for (const earlier of cancelled.toReversed()) {
