@@ -1,6 +1,6 @@
 // The commands that act on the services as they are in the cluster. As in Docker, they apply no changes of the files.
 import { dependenciesOf, labelValue, type Project, type Service, type ServicePlan } from '#compose';
-import { UserError } from '#machinery';
+import { ignoring, UserError } from '#machinery';
 import { NotConfirmedError, type Plan, type PlanFlags, runPlan } from '#plans';
 import { isAbandoned } from '../state/abandoned-jobs';
 import { findDataAtRisk } from '../state/container-data';
@@ -8,7 +8,7 @@ import { recordNodePaths } from '../state/node-paths';
 import { Observer } from '../state/observer';
 import { splitByService } from '../state/pod-members';
 import { hasPods, isScheduled, isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
-import { listRecords } from '../state/records';
+import { listHistory } from '../state/records';
 import { listReleaseObjects } from '../state/release-objects';
 import { checkServiceNames } from '../state/replicas';
 import { describeClaimDeletions } from '../state/retained-data';
@@ -25,6 +25,7 @@ import {
   selectRemovable,
   servicesIn,
 } from './removal';
+import { findQueue, nameClaims, submitRemoval } from './removal-release';
 import { ServiceStarter } from './start-services';
 import {
   canRoll,
@@ -191,10 +192,21 @@ export async function rm(session: Session, named: Named, options: RemoveOptions)
       const risks = findDeletionRisks(session, [...workloads, ...claims]);
       return { kind: 'rm', lines, risks, deletes, reliesOn, question: 'Are you sure?', asksScripts: true };
     },
-    apply: async (_, { selection, services, workloads }) => {
+    apply: async (_, { selection, services, workloads, claims, deletes }) => {
       if (services.length === 0) return;
       const { objects, owned } = selection;
       if (options.stop === true) await stopServices(selection, {});
+      // On servers, a release could start the service again between the steps.
+      if ((await findQueue(session)) !== undefined) {
+        const removal = {
+          named: services,
+          removesOrphans: false,
+          onlyStopped: true,
+          claims: nameClaims(claims, deletes),
+        };
+        await submitRemoval(session, ['rm', ...services].join(' '), removal);
+        return;
+      }
       await recordNodePaths(session, owned);
       if (options.volumes === true) await removeWithAnonymousVolumes(objects, owned, services);
       await objects.remove(workloads);
@@ -240,7 +252,7 @@ async function withoutWithdrawnJobs(selection: Selection, named: Named): Promise
   const jobs = selectWorkloads(selection).filter(({ kind }) => kind === 'Job');
   const mayHaveReleases = jobs.length > 0 && selection.cluster.local?.isServer !== false;
   const [releases = [], records = []] = mayHaveReleases
-    ? await Promise.all([listReleaseObjects(selection.objects), listRecords(selection.objects)])
+    ? await Promise.all([ignoring(listReleaseObjects(selection.objects), 'Forbidden'), listHistory(selection.objects)])
     : [];
   const withdrawn = jobs.filter((job) => isWithdrawn(job) || isAbandoned(job, releases, records)).flatMap(servicesIn);
   for (const name of withdrawn) {
