@@ -6,6 +6,7 @@ import { type GitState } from '#compose/releases';
 import { dockerArchive, thisArchitecture } from '#images';
 import { eventually } from '../../tools/eventually';
 import { type HostCommand, ServersLab, START_MS } from '../servers-lab';
+import { addCertificateScript } from '../site-certificate';
 
 export const LAPTOP = 'host2';
 
@@ -30,6 +31,7 @@ export class ShopLab {
     const lab = new ShopLab(await ServersLab.create(2));
     await lab.servers.init('host1', '--ingress');
     await lab.onServer('nestor team add shop --domain example.com');
+    await lab.onServer(await addCertificateScript('shop', 'web', 'www.example.com'));
     for (const user of ['ann', 'bob']) await lab.addUser(user);
     await lab.upload('app');
     return lab;

@@ -47,11 +47,16 @@ export function up(named: readonly string[], options: UpCommandOptions): Promise
             printJson({ ...names, failedServices: error.services, replicas: await engine.listReplicas(session) });
           throw error;
         });
-      if (isJson) return printJson(summary);
-      printSummary({ ...summary, domains: [] });
-      for (const line of await engine.formatSites(summary)) session.reporter.say(line);
+      if (isJson) printJson(summary);
+      else {
+        printSummary({ ...summary, domains: [] });
+        for (const line of await engine.formatSites(summary)) session.reporter.say(line);
+      }
+      const verdict = engine.judgeSites(summary.sites);
+      if (verdict !== undefined) console.error(`nestor: ${completeAdvice(verdict.message, options)}`);
+      exitWith(verdict?.exitCode ?? 0);
       const advice = 'The services keep running. Follow them with: nestor compose logs -f';
-      if (options.detach !== true) console.log(completeAdvice(advice, options));
+      if (!isJson && options.detach !== true) console.log(completeAdvice(advice, options));
     });
     if (isJson && options.dryRun) printJson({ ...names, plan });
   };

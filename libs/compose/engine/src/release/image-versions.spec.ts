@@ -134,7 +134,9 @@ describe('up', () => {
     leaveUnpinnedJob(version);
     const remove = jest.spyOn(shop.api.client, 'delete');
     await up('a');
-    expect(remove.mock.calls).toMatchObject([[{ kind: 'Job' }, { name: 'migrate' }, { propagationPolicy }]]);
+    expect(remove.mock.calls.filter(([{ kind }]) => kind === 'Job')).toMatchObject([
+      [{ kind: 'Job' }, { name: 'migrate' }, { propagationPolicy }],
+    ]);
     expect(versions()).toEqual(['a', 'a', 'a']);
   });
 
@@ -144,7 +146,8 @@ describe('up', () => {
     shop.api.edit(resources.jobs, 'shop/migrate', ({ spec }) => void Object.assign(spec!, { template }));
     shop.api.takeWrites();
     await up('a');
-    expect(shop.api.takeWrites()).toEqual([]);
+    // A release reserves its record before it knows that nothing changes.
+    expect(shop.api.takeWrites().filter((write) => !write.includes('shop.release-'))).toEqual([]);
   });
 
   it('runs a Job with the latest upload if it builds nothing', async () => {

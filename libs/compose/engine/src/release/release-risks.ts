@@ -2,13 +2,14 @@
 import { type Manifest, objectId } from '#compose';
 import { describeRelease, isFinished, shortAuthorName } from '#compose/releases';
 import { nameRisk, type Risk, RisksNotAcceptedError, selectUnaccepted } from '#plans';
+import { type GitHistory } from '../state/git-state';
 import { type LivePod } from '../state/pod-state';
 import { findNarrowedPorts, findReopenedPorts } from '../state/port-risks';
 import { hasPods, type LiveObject, type ProjectObjects } from '../state/project-objects';
 import { gitStateOf, listRecords, type RecordContent, type ReleaseRecord } from '../state/records';
 import { type LiveRelease } from '../state/release-objects';
 import { Convergence } from '../up/convergence';
-import { type FilesContent, type GitHistory } from '../up/files-content';
+import { type FilesContent } from '../up/files-content';
 import { findGone } from '../up/gone-objects';
 import { type Content } from './content';
 import { selectChangedDataOwners } from './data-owners';

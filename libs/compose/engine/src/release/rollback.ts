@@ -5,10 +5,10 @@ import { nameRisk, type PlanFlags, runPlan } from '#plans';
 import { servicesIn } from '../control/removal';
 import { takeSnapshot } from '../control/snapshot';
 import { isWorkload, serviceOf } from '../state/project-objects';
-import { gitStateOf, listRecords, readRecord, type ReleaseRecord } from '../state/records';
-import { findReleaseObjects, listReleaseObjects, type LiveRelease } from '../state/release-objects';
+import { gitStateOf, hasContent, type HistoryEntry, listHistory, readRecord } from '../state/records';
+import { listReleaseObjects, type LiveRelease } from '../state/release-objects';
 import { type LiveWorkload } from '../state/service-state';
-import { planDialog, type Session } from '../state/session';
+import { isProductionCluster, planDialog, type Session } from '../state/session';
 import { formatChanges } from '../up/describe-changes';
 import { type ReleaseFlags } from './content';
 import { withLiveSecrets } from './keep-secrets';
@@ -47,16 +47,13 @@ export function rollback(session: Session, options: RollbackOptions): Promise<vo
 
 async function collectRollback(session: Session, options: RollbackOptions) {
   const { objects } = session;
-  const [records, now, releases] = await Promise.all([
-    listRecords(objects),
+  const [history, now, releases] = await Promise.all([
+    listHistory(objects),
     takeSnapshot(objects),
-    // A cluster of `nestor up` has no records, and no release controller.
-    session.cluster.local?.isServer === false
-      ? undefined
-      : (options.dryRun ? listReleaseObjects : findReleaseObjects)(objects),
+    isProductionCluster(session.cluster) ? listReleaseObjects(objects) : undefined,
   ]);
-  const wanted = options.release ?? chooseTarget(records, releases?.at(-1), now.digest);
-  const record = records.find(({ number }) => number === wanted);
+  const wanted = options.release ?? chooseTarget(history, releases?.at(-1), now.digest);
+  const record = history.filter(hasContent).find(({ number }) => number === wanted);
   if (record === undefined)
     throw new UserError(
       `${objects.project} has no release ${wanted ?? 'to return to'} in the namespace ${objects.namespace}; see nestor compose releases`,
@@ -81,7 +78,7 @@ async function collectRollback(session: Session, options: RollbackOptions) {
 
 /** After a failed `up`, this is the release that it has returned to, so a script that rolls back after a failure goes back no further. */
 function chooseTarget(
-  records: readonly ReleaseRecord[],
+  records: readonly HistoryEntry[],
   latest: LiveRelease | undefined,
   liveDigest: string,
 ): number | undefined {
@@ -91,10 +88,8 @@ function chooseTarget(
   if (latest !== undefined && !isFinished(latest) && targetOf(latest.spec.command))
     return targetOf(latest.spec.command);
   if (last?.status === 'failed' && targetOf(last.command)) return targetOf(last.command);
-  const hasFailedUnrecorded =
-    latest?.status?.failure !== undefined && (last?.time ?? '') <= (latest.status.finishedAt ?? '');
   const isPartialReturn = last !== undefined && records.at(-2)?.returnedTo === last.number;
-  const goesFurtherBack = last?.digest === liveDigest && !hasFailedUnrecorded && !isPartialReturn;
+  const goesFurtherBack = last?.digest === liveDigest && !isPartialReturn;
   const earlier = goesFurtherBack ? records.slice(0, -1) : records;
   return earlier.findLast(({ status }) => status === 'deployed')?.number;
 }

@@ -3,7 +3,7 @@ import { UserError } from '#machinery';
 import { type PlanFlags, runPlan } from '#plans';
 import { takeSnapshot } from '../control/snapshot';
 import { listRecords, readRecord } from '../state/records';
-import { findReleaseObjects } from '../state/release-objects';
+import { listReleaseObjects } from '../state/release-objects';
 import { planDialog, type Session } from '../state/session';
 import { formatChanges } from '../up/describe-changes';
 import { type VariableContent } from './content';
@@ -52,7 +52,7 @@ export function setVariable(session: Session, options: SetVariableOptions): Prom
     }),
     apply: async () => {
       const command = `${value === null ? 'unset' : 'set'} ${service} ${name}`;
-      await submitRelease(session, { content, command, pins: [], releases: await findReleaseObjects(objects) });
+      await submitRelease(session, { content, command, pins: [], releases: await listReleaseObjects(objects) });
     },
   });
 }

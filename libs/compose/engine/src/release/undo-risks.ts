@@ -4,11 +4,11 @@ import { type GitState, shortAuthorName } from '#compose/releases';
 import { jsonEquals } from '#machinery';
 import { nameRisk, type Risk } from '#plans';
 import { servicesIn } from '../control/removal';
+import { type GitHistory, SHORT_COMMIT_LENGTH } from '../state/git-state';
 import { hasPods, type LiveObject, serviceOf } from '../state/project-objects';
 import { type ReleaseRecord } from '../state/records';
 import { listSecretValues, readVariables, type SecretValue } from '../state/variables';
 import { editedVariablesAnnotation } from '../up/describe-changes';
-import { type GitHistory, SHORT_COMMIT_LENGTH } from '../up/files-content';
 import { nameDowngradeRisk } from './data-owners';
 import { formatServiceImages } from './record-release';
 

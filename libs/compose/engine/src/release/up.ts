@@ -1,6 +1,6 @@
 import { type Service } from '#api';
 import { digestOf, objectId, type Project, type ServicePlan } from '#compose';
-import { findCurrent, type GitState, isFinished } from '#compose/releases';
+import { type GitState, isFinished } from '#compose/releases';
 import { type Pins } from '#images/pins';
 import { type Risk } from '#plans';
 import { findPortChanges, hostsOf, selectBlocking } from '../control/handover';
@@ -10,12 +10,13 @@ import { canRoll } from '../control/workload-control';
 import { prepareData } from '../copies/prepare-data';
 import { checkSites, type Site } from '../sites/check-sites';
 import { type SiteNetwork } from '../sites/site-network';
+import { readCheckout } from '../state/git-state';
 import { whileHoldingVersions } from '../state/held-versions';
 import { addDigests } from '../state/image-facts';
 import { hasLocalhostName, waitForListener } from '../state/localhost';
 import { Observer } from '../state/observer';
-import { isClaim, isCurrent, isScheduled, isWorkload, serviceOf } from '../state/project-objects';
-import { listRecords, type ReleaseRecord } from '../state/records';
+import { isCurrent, isScheduled, isWorkload, serviceOf } from '../state/project-objects';
+import { hasContent, type HistoryEntry, listHistory } from '../state/records';
 import { listReplicas, type Replica } from '../state/replica-list';
 import { serviceStateOf } from '../state/service-state';
 import { identifyProject, isProductionCluster, type Session } from '../state/session';
@@ -25,14 +26,10 @@ import { type Draft, type PreparedUp, prepareUp } from '../up/prepare-up';
 import { RiskGate } from '../up/risk-gate';
 import { type UpRequest, withGuests } from '../up/up-flags';
 import { openFilesRollout } from './files-rollout';
-import { readCheckout } from './git-state';
 import { formatServiceImages } from './record-release';
 import { findFilesRisks, findUpRisks, type ProjectState } from './release-risks';
 import { runRollout } from './rollout';
 import { readUsername, type ReleaseOutcome, submitRelease } from './submit-release';
-
-/** The longest wait for certificates, also while their orders make progress. */
-const CERTIFICATES_MS = 180_000;
 
 export interface UpSummary {
   readonly project: string;
@@ -67,7 +64,6 @@ export async function up(
   const plan = describeUp(session, prepared);
   const release = await deploy(session, project, request, confirmed);
   if (prepared.content.objects.some(hasLocalhostName)) await waitForListener(session);
-  const waitsForCertificates = request.detach !== true || request.wait === true;
   const [replicas, sites] = await Promise.all([
     listReplicas(session),
     network &&
@@ -75,7 +71,7 @@ export async function up(
         ingresses: prepared.content.objects.filter(({ kind }) => kind === 'Ingress'),
         addedHosts: plan.domains.added,
         isAfterChange: release?.phase !== 'Unchanged',
-        limitMs: waitsForCertificates ? Math.min(CERTIFICATES_MS, request.waitTimeout * 1000) : 0,
+        limitMs: request.waitTimeout * 1000,
       }),
   ]);
   const domains = hostsOf(prepared.content.objects);
@@ -109,7 +105,7 @@ export async function startProject(
 
 interface ConfirmedUp {
   readonly prepared: PreparedUp;
-  readonly records: readonly ReleaseRecord[];
+  readonly records: readonly HistoryEntry[];
   readonly git: GitState | undefined;
   readonly risks: readonly Risk[];
 }
@@ -120,12 +116,18 @@ async function prepareAndConfirm(session: Session, project: Project, request: Up
   const gate = new RiskGate(session, request);
   const isRelease = makesRelease(session, request);
   const reading = Promise.all([
-    isRelease ? listRecords(objects) : [],
+    isRelease ? listHistory(objects) : [],
     isRelease ? readCheckout(project.directory) : undefined,
   ]);
   const readState = async ({ existing, pods, releases }: Draft | PreparedUp): Promise<ProjectState> => {
     const [records] = await reading;
-    return { owned: existing, pods, releases, records, readAuthor: () => readUsername(objects) };
+    return {
+      owned: existing,
+      pods,
+      releases,
+      records: records.filter(hasContent),
+      readAuthor: () => readUsername(objects),
+    };
   };
   const checkDraft = async (draft: Draft): Promise<void> => {
     const [, checkout] = await reading;
@@ -204,7 +206,7 @@ function submitUp(session: Session, prepared: PreparedUp, git: GitState | undefi
 }
 
 /** Whether all live objects match the files and are ready, so that `up` can finish without creating a Release. */
-function isAtRest({ objects }: Session, prepared: PreparedUp, records: readonly ReleaseRecord[]): boolean {
+function isAtRest({ objects }: Session, prepared: PreparedUp, records: readonly HistoryEntry[]): boolean {
   const { content, convergence, existing, pods, releases = [] } = prepared;
   const observation = { pods, warnings: [], now: objects.clock.now(), patienceMs: 0 };
   const isReady = (live: (typeof existing)[number]): boolean => {
@@ -215,22 +217,16 @@ function isAtRest({ objects }: Session, prepared: PreparedUp, records: readonly 
   const isInPlace = [...content.objects, ...content.services.map(({ workload }) => workload)].every((manifest) => {
     const live = existing.find((one) => objectId(one) === objectId(manifest));
     if (live === undefined || live.metadata?.deletionTimestamp !== undefined) return false;
-    return (isClaim(live) || isCurrent(live, manifest)) && objects.isFromTheseFiles(live) && isReady(live);
+    return isCurrent(live, manifest) && objects.isFromTheseFiles(live) && isReady(live);
   });
   // Old Secrets and ConfigMaps of existing services are no reason for a release. The next release deletes those that no ReplicaSet uses.
   const staying = [...content.services.map(({ workload }) => workload), ...content.objects.filter(isScheduled)].map(
     serviceOf,
   );
   const gone = findGone(objects, content, existing).filter((one) => !hasData(one) || !staying.includes(serviceOf(one)));
-  const last = records.at(-1);
-  const isRecorded = last !== undefined && findCurrent(records) !== undefined;
-  const isLastSuccess =
-    releases.at(-1) === undefined || ['Deployed', 'Unchanged'].includes(releases.at(-1)?.status?.phase ?? '');
   return (
     isInPlace &&
-    isRecorded &&
-    last.status === 'deployed' &&
-    isLastSuccess &&
+    records.at(-1)?.status === 'deployed' &&
     releases.every(isFinished) &&
     gone.length === 0 &&
     content.services.every((service) => convergence.chooseAction(service) === 'keep')

@@ -1,12 +1,12 @@
 import { resources } from '#api';
 import { anonymousClaimName, objectId, type ServicePlan, type Note } from '#compose';
 import { annotatePins, type Pins, selectPins } from '#images/pins';
-import { delay, KeyedMutex } from '#machinery';
+import { KeyedMutex } from '#machinery';
 import { isPodTerminal } from '#pods';
 import { checkImportEnded } from '../state/import-state';
 import { type Observer } from '../state/observer';
 import { type LivePod } from '../state/pod-state';
-import { type LiveObject, POLL_MS, type ProjectObjects, volumesByClaim } from '../state/project-objects';
+import { type LiveObject, type ProjectObjects, volumesByClaim } from '../state/project-objects';
 import { failureOf } from '../state/service-state';
 
 type VolumeCopy = NonNullable<ServicePlan['volumeCopy']>;
@@ -86,17 +86,19 @@ export class VolumeCopier {
     }
   }
 
-  private async waitFor(service: string, manifest: VolumeCopy['pod'], isReached: PodTest): Promise<LivePod> {
-    for (;;) {
-      const observation = await this.observer.observe();
-      const pod = observation.pods.find(({ metadata }) => metadata?.name === manifest.metadata.name);
-      if (pod !== undefined && isReached(pod)) return pod;
-      const failure = (pod && failureOf(pod, observation)) ?? this.observer.timeout;
-      if (failure !== undefined)
-        throw await this.observer.explain([{ object: manifest, message: `service ${service} ${failure}` }]);
-      this.observer.showWaiting([`the image and the volumes of ${service}`]);
-      await delay(this.objects.clock, POLL_MS);
-    }
+  private waitFor(service: string, manifest: VolumeCopy['pod'], isReached: PodTest): Promise<LivePod> {
+    return this.observer.whileWatching(async (pause) => {
+      for (;;) {
+        const observation = await this.observer.observe();
+        const pod = observation.pods.find(({ metadata }) => metadata?.name === manifest.metadata.name);
+        if (pod !== undefined && isReached(pod)) return pod;
+        const failure = (pod && failureOf(pod, observation)) ?? this.observer.timeout;
+        if (failure !== undefined)
+          throw await this.observer.explain([{ object: manifest, message: `service ${service} ${failure}` }]);
+        this.observer.showWaiting([`the image and the volumes of ${service}`]);
+        await pause();
+      }
+    });
   }
 
   private reportResult(service: string, { status }: LivePod): void {

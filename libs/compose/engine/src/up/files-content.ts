@@ -1,4 +1,5 @@
 import { type Manifest, type ServicePlan } from '#compose';
+import { type GitHistory } from '../state/git-state';
 import { type ImageFactsByName } from '../state/image-facts';
 import { type UpRequest } from './up-flags';
 
@@ -10,17 +11,6 @@ export interface PlannedService extends Pick<
   readonly guests?: readonly Pick<ServicePlan, 'name' | 'volumeCopy'>[];
   /** Absent if no node has read its images. */
   readonly images?: ImageFactsByName;
-}
-
-export const SHORT_COMMIT_LENGTH = 12;
-
-/** The commits whose changes a checkout has, or has replaced on purpose. */
-export interface GitHistory {
-  readonly repository: string;
-  /** Shortened to `SHORT_COMMIT_LENGTH`. */
-  readonly commits: readonly string[];
-  /** Set if older commits are missing, as in a shallow clone: the time of the oldest listed ancestor. */
-  readonly endsAt?: string;
 }
 
 /**

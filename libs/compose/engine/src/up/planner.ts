@@ -152,7 +152,7 @@ export class Planner {
     const { objects, existing, target, pods, findGone } = this.given;
     const liveOf = (manifest: Manifest) => existing.filter((one) => objectId(one) === objectId(manifest));
     const replaced = new Set<Manifest>(this.selectReplaced(plan.services).map(({ workload }) => workload));
-    const isKept = (one: Manifest): boolean => liveOf(one).some((live) => isClaim(live) || isCurrent(live, one));
+    const isKept = (one: Manifest): boolean => liveOf(one).some((live) => isCurrent(live, one));
     const written = manifests.filter((one) => replaced.has(one) || !isKept(one));
     // An undeleted claim is not among `existing`, but the quota counts it already.
     const adopted = await Promise.all(

@@ -23,7 +23,7 @@ import { findNodePaths } from '../state/node-paths';
 import { Observer, ServiceFailure } from '../state/observer';
 import { type LivePod } from '../state/pod-state';
 import { isWorkload, type LiveObject, volumesByClaim } from '../state/project-objects';
-import { findReleaseObjects, listReleaseObjects, type LiveRelease } from '../state/release-objects';
+import { listReleaseObjects, type LiveRelease } from '../state/release-objects';
 import { imageIdsOf } from '../state/revisions';
 import { isProductionCluster, type Reporter, type Session } from '../state/session';
 import { describeLimits, describeTarget } from '../state/target';
@@ -269,7 +269,7 @@ async function readCluster(
     describeLimits(objects),
     findNodePaths(objects, owned),
     objects.list(resources.pods),
-    isProduction ? (oneOff === undefined ? findReleaseObjects(objects) : listReleases()) : undefined,
+    isProduction ? listReleases() : undefined,
     isProduction ? ignoring(client.list(uploadedImages, { namespace }), 'NotFound', 'Forbidden') : undefined,
   ]);
   // A new copy gets the claims of its original, which may have the names of an earlier version of the files.

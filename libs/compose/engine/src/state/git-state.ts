@@ -3,14 +3,23 @@ import { basename, dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { type GitState } from '#compose/releases';
 import { formatTime } from '#machinery';
-import { type GitHistory, SHORT_COMMIT_LENGTH } from '../up/files-content';
 
 const LIMIT_MS = 10_000;
 const MAX_SUBJECT_LENGTH = 200;
 const MAX_ANCESTORS = 2000;
 const MAX_REWRITTEN = 200;
+export const SHORT_COMMIT_LENGTH = 12;
 
-export interface Checkout {
+/** The commits whose changes a checkout has, or has replaced on purpose. */
+export interface GitHistory {
+  readonly repository: string;
+  /** Shortened to `SHORT_COMMIT_LENGTH`. */
+  readonly commits: readonly string[];
+  /** Set if older commits are missing, as in a shallow clone: the time of the oldest listed ancestor. */
+  readonly endsAt?: string;
+}
+
+interface Checkout {
   readonly git: GitState;
   readonly history: GitHistory;
 }
