@@ -273,15 +273,16 @@ it('keeps fewer releases under a small quota', async () => {
   expect(await releases()).toHaveLength(3);
 });
 
-it('deploys with a warning if the cluster refuses the release', async () => {
+it('deploys nothing if the cluster refuses the record of the release', async () => {
   const { create } = shop.api.client;
   jest.spyOn(shop.api.client, 'create').mockImplementation(async (resource, object, options) => {
     if (resource.kind === 'Secret') throw forbidden({ group: '', resource: 'secrets' }, '', 'exceeded quota');
     return create(resource, object, options);
   });
-  await shop.up({ services: { db: server('db:1') } });
-  expect(shop.lines.at(-1)).toMatch(/cannot record the release.*exceeded quota/);
-  expect(await history()).toEqual([]);
+  await expect(shop.up({ services: { db: server('db:1') } })).rejects.toThrow(
+    /cannot record the release.*exceeded quota/,
+  );
+  expect([await history(), await shop.list('Deployment')]).toEqual([[], []]);
 });
 
 it('refuses a release that was restored from another namespace, or has lost its Secret', async () => {
