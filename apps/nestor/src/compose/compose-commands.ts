@@ -192,7 +192,7 @@ function withReleaseOptions(command: Command): Command {
   return command
     .option('--replace', 'on servers, end a release that is under way, instead of waiting for it')
     .option('--no-rollback', 'on servers, do not return to the last release that worked after a failure')
-    .option('--no-snapshot', 'on servers, take no snapshot of the volumes before a Job or a new image of a database');
+    .option('--no-snapshot', 'on servers, take no snapshots of volumes before a migration or a new image');
 }
 
 function addReleaseCommands(onCluster: (name: string) => Command): void {

@@ -34,7 +34,9 @@ function mountFile(context: ServiceContext, pod: PodMounts, kind: FileKind, refe
   const { source: key, target = key } = reference;
   const source = project[kind][key] ?? { name: key, external: true };
   const name = fileObjectName(project, kind, key);
-  const mode = (reference.mode ?? 0o444) & 0o777;
+  const isOfRoot = [reference.uid, reference.gid].every((id = '0') => id === '0');
+  // The file belongs to root, so a mode that is meant for another owner would lock that one out.
+  const mode = ((reference.mode ?? 0o444) | (isOfRoot ? 0 : 0o444)) & 0o777;
   const projection = { items: [{ key: contentKey, path: contentKey, mode }] };
   pod.add(
     kind === 'configs' ? { configMap: { name, ...projection } } : { secret: { secretName: name, ...projection } },
