@@ -1,3 +1,4 @@
+import { wrapCommand } from '#compose';
 import { type Status, UserError } from '#machinery';
 import { execUserPrefix } from '#pods';
 
@@ -8,19 +9,13 @@ export interface ProcessOptions {
   readonly user?: string;
 }
 
-/** The API takes neither variables nor a directory, so the image's `env` and `sh` set them. */
 export function commandOf(
   given: readonly string[],
   { env = [], workdir, user }: ProcessOptions,
   userEnv: NodeJS.ProcessEnv = {},
 ): string[] {
   const variables = env.map((entry) => (entry.includes('=') ? entry : `${entry}=${userEnv[entry] ?? ''}`));
-  return [
-    ...(user ? [`${execUserPrefix}${user}`] : []),
-    ...(workdir === undefined ? [] : ['sh', '-c', 'cd "$0" && exec "$@"', workdir]),
-    ...(variables.length === 0 ? [] : ['env', ...variables]),
-    ...given,
-  ];
+  return [...(user ? [`${execUserPrefix}${user}`] : []), ...wrapCommand(given, variables, workdir)];
 }
 
 export function exitCodeOf(result: Status | undefined): number {

@@ -1,22 +1,19 @@
 // Turns a service and the flags of `run` into a pod.
 import { randomBytes } from 'node:crypto';
-import { type NetworkPolicy, type Pod, resources } from '#api';
+import { type Job } from '#api';
 import {
-  labelValue,
-  type Manifest,
   networkOwnerOf,
   objectName,
-  oneOffLabel,
   overrideService,
   type Project,
   type ProjectOptions,
-  roleLabel,
-  serviceLabel,
+  selectOneOffPorts,
   type ServicePlan,
 } from '#compose';
 import { annotatePins, type Pins, selectPins } from '#images/pins';
 import { UserError } from '#machinery';
 import { startOnAttachAnnotation } from '#pods';
+import { createLonePod } from '../control/lone-pod';
 import { type LiveObject, type ProjectObjects } from '../state/project-objects';
 import { saltOf } from '../up/private-values';
 import { type UpOptions } from '../up/up-flags';
@@ -43,16 +40,22 @@ export function withOneOff(
 ): Project {
   if (networkOwnerOf(project.services, name) !== name)
     throw new UserError(`${name} shares the pod of another service, so it cannot run alone; use nestor compose exec`);
-  const { deploy, volumes = [], ports, ...original } = project.services[name] ?? {};
+  const planned = project.services[name] ?? {};
+  if (planned.triggers?.manual === false)
+    throw new UserError(`the job ${name} has manual: false, so only its schedule starts it`);
+  const { deploy, volumes = [], triggers, ...original } = planned;
+  const isJob = triggers !== undefined || planned['x-nestor']?.schedule !== undefined;
   const isNested = (path: string): boolean => volumes.some(({ target }) => path.startsWith(`${target}/`));
   const base = {
     ...original,
-    'x-nestor': undefined,
+    ...selectOneOffPorts(planned, options.servicePorts === true),
+    // A service's limit is for its own command, and a job's for each run.
+    maxDurationMs: isJob ? planned['x-nestor']?.max_duration : undefined,
+    pre_start: undefined,
     restart: 'no',
     scale: undefined,
     deploy: { resources: deploy?.resources, placement: deploy?.placement },
     healthcheck: { disable: true },
-    ports: options.servicePorts === true ? ports : [],
     // The data in anonymous volumes belongs to the replicas. A nested one, such as node_modules, only uncovers the image's files.
     volumes: volumes.filter(({ type, source, target }) => type !== 'volume' || source || isNested(target)),
     ...((command.length > 0 || options.entrypoint !== undefined) && { command: [...command] }),
@@ -82,55 +85,26 @@ export function withOneOff(
   return { ...project, selected, services: { ...project.services, [name]: service } };
 }
 
-/** Creates the pod. It lacks the service's label, so it is no replica and gets none of their traffic. */
-export async function createOneOffPod(
+export function createOneOffPod(
   service: ServicePlan,
   pins: Pins,
   objects: ProjectObjects,
   isAttached: boolean,
 ): Promise<LiveObject> {
-  const { client, namespace } = objects;
-  const { metadata = {}, spec } = service.workload.spec?.template ?? {};
-  const { [serviceLabel]: _, ...labels } = metadata.labels ?? {};
-  const id = randomBytes(3).toString('hex');
-  const name = `${objectName(service.name)}-run-${id}`;
-  const matchLabels = { 'compose.nestor.dev/run': name };
-  const policies: NetworkPolicy[] = service.objects.filter(({ kind }) => kind === 'NetworkPolicy');
-  const secrets = service.objects.filter(saltOf);
-  const isGated = policies.length + secrets.length > 0;
-  const manifest: Manifest & Pod = {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: {
-      name,
-      namespace,
-      labels: { ...labels, ...matchLabels, [roleLabel]: 'one-off', [oneOffLabel]: labelValue(service.name) },
-      annotations: {
-        ...metadata.annotations,
-        ...annotatePins(selectPins(spec, pins)),
-        ...(isAttached && { [startOnAttachAnnotation]: service.container.name }),
-      },
-    },
-    spec: {
-      ...spec,
-      containers: spec?.containers.map((container) => ({ ...container, stdinOnce: isAttached })) ?? [],
-      schedulingGates: isGated ? [{ name: 'compose.nestor.dev/policies' }] : undefined,
-    },
+  const { template: { metadata = {}, spec } = {}, activeDeadlineSeconds } = (service.workload as Job).spec ?? {};
+  const annotations = {
+    ...metadata.annotations,
+    ...annotatePins(selectPins(spec, pins)),
+    ...(isAttached && { [startOnAttachAnnotation]: service.container.name }),
   };
-  await objects.apply(manifest);
-  const pod = { ...(await client.get(resources.pods, { namespace, name })), kind: 'Pod' };
-  // The pod gets its own copies of the service's policies and Secrets before it starts, and they are deleted with it.
-  const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name, uid: pod.metadata?.uid ?? '' }];
-  for (const policy of policies)
-    await client.create(resources.networkPolicies, {
-      metadata: { name: `${policy.metadata?.name}-run-${id}`, namespace, ownerReferences },
-      spec: { ...policy.spec, podSelector: { matchLabels } },
-    });
-  for (const secret of secrets)
-    await client.create(resources.secrets, {
-      ...secret,
-      metadata: { name: secret.metadata.name, namespace, ownerReferences },
-    });
-  if (isGated) await objects.patch(pod, { spec: { schedulingGates: null } });
-  return pod;
+  const containers = spec?.containers.map((container) => ({ ...container, stdinOnce: isAttached })) ?? [];
+  return createLonePod(objects, {
+    name: `${objectName(service.name)}-run-${randomBytes(3).toString('hex')}`,
+    service: service.name,
+    role: 'one-off',
+    metadata: { labels: metadata.labels, annotations },
+    spec: { ...spec, containers, activeDeadlineSeconds },
+    policies: service.objects.filter(({ kind }) => kind === 'NetworkPolicy'),
+    secrets: service.objects.filter(saltOf),
+  });
 }

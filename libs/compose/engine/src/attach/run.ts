@@ -1,7 +1,8 @@
 import { Readable } from 'node:stream';
 import { execInPod } from '#client/streams';
-import { type Project } from '#compose';
-import { delay, errorMessage, type Status, UserError } from '#machinery';
+import { dependenciesOf, networkOwnerOf, type Project } from '#compose';
+import { delay, errorMessage, formatDuration, type Status, UserError } from '#machinery';
+import { isPodTerminal } from '#pods';
 import { hasExited, signalRequest } from '../control/workload-control';
 import { type Observer } from '../state/observer';
 import { type LivePod, podStateOf } from '../state/pod-state';
@@ -10,10 +11,15 @@ import { failureOf } from '../state/service-state';
 import { type Session } from '../state/session';
 import { startProject } from '../release/up';
 import { LogPrinter } from './logs';
-import { createOneOffPod, type RunOptions } from './one-off';
+import { createOneOffPod, type RunOptions, withOneOff } from './one-off';
 import { INTERRUPTED } from './wait';
 
 const POLL_MS = { first: 20, longest: 500 };
+
+interface AwaitedJob {
+  readonly name: string;
+  readonly project: Project;
+}
 
 /** The user's side of a one-off container. */
 export interface RunTerminal {
@@ -24,7 +30,7 @@ export interface RunTerminal {
 }
 
 /**
- * Starts the dependencies of a service, and runs a new container of it. With `detach`, the result has no exit code once the container runs.
+ * Starts the dependencies of a service or job, runs the jobs among them to their end, and runs a new container of it. With `detach`, the result has no exit code once the container runs.
  * @param project the result of `withOneOff`
  */
 export async function runOnce(
@@ -34,16 +40,69 @@ export async function runOnce(
   options: RunOptions & { readonly waitTimeout: number },
   terminal: RunTerminal,
 ): Promise<{ podName: string; exitCode?: number }> {
-  const { services, pins, observer } = await startProject(session, project, {
-    ...options,
-    named: [name],
-    oneOff: name,
+  for (const job of options.deps === false ? [] : listAwaitedJobs(project, name, session))
+    await runAwaitedJob(session, job, options, terminal);
+  const run = await startRun(session, project, name, options, terminal);
+  return { podName: run.podName, exitCode: await run.run(options) };
+}
+
+/** The jobs that `name` depends on, directly or not, in order. Each has the project in which it runs once. */
+function listAwaitedJobs(project: Project, name: string, { source }: Session): AwaitedJob[] {
+  const jobs = withDependencies(project, name).filter((one) => one !== name && project.services[one]?.triggers);
+  return jobs.map((job) => {
+    const own = { ...project, selected: withDependencies(project, job) };
+    return { name: job, project: withOneOff(own, job, [], { detach: true, hasTerminal: false }, source) };
   });
+}
+
+/** Services that share a network come with its owner. */
+function withDependencies({ services, selected }: Project, name: string): string[] {
+  const needed = new Set([name]);
+  for (const one of needed) {
+    for (const other of Object.keys(dependenciesOf(services[one] ?? {}))) needed.add(other);
+    for (const other of selected) if (networkOwnerOf(services, other) === one) needed.add(other);
+  }
+  return selected.filter((one) => needed.has(one));
+}
+
+/** A job that fails keeps its pod, for its log. */
+async function runAwaitedJob(
+  session: Session,
+  { name, project }: AwaitedJob,
+  options: RunOptions & { readonly waitTimeout: number },
+  terminal: RunTerminal,
+): Promise<void> {
+  const run = await startRun(session, project, name, { ...options, detach: true }, terminal);
+  const exitCode = await run.complete();
+  if (exitCode === 0) return session.reporter.say(`Job ${name} has completed`);
+  const log = `kubectl -n ${session.objects.namespace} logs ${run.podName}`;
+  throw new UserError(
+    `the job ${name} exited with code ${exitCode}, so nothing that depends on it has run; see ${log}`,
+  );
+}
+
+async function startRun(
+  session: Session,
+  project: Project,
+  name: string,
+  options: RunOptions & { readonly waitTimeout: number },
+  terminal: RunTerminal,
+): Promise<OneOffRun> {
+  // The other jobs have had their runs.
+  const selected = project.selected.filter((one) => project.services[one]?.triggers === undefined);
+  const { services, pins, observer } = await startProject(
+    session,
+    { ...project, selected },
+    {
+      ...options,
+      named: [name],
+      oneOff: name,
+    },
+  );
   const service = services.find((one) => one.name === name);
   if (service === undefined) throw new Error(`the plan of ${project.name} lacks the service ${name}`);
   const pod = await createOneOffPod(service, pins, session.objects, options.detach !== true);
-  const exitCode = await new OneOffRun(pod, session, observer, terminal).run(options);
-  return { podName: pod.metadata?.name ?? '', exitCode };
+  return new OneOffRun(pod, session, observer, terminal);
 }
 
 class OneOffRun {
@@ -57,6 +116,22 @@ class OneOffRun {
     private readonly observer: Observer,
     private readonly terminal: RunTerminal,
   ) {}
+
+  get podName(): string {
+    return this.pod.metadata?.name ?? '';
+  }
+
+  /** Waits for the end without connecting to the container, and removes the pod if it has succeeded. */
+  async complete(): Promise<number> {
+    try {
+      await this.waitForStart();
+      const exitCode = await this.waitForExit();
+      if (exitCode === 0) await this.session.objects.delete([this.pod]);
+      return exitCode;
+    } finally {
+      if (!this.hasStarted) await this.session.objects.delete([this.pod]);
+    }
+  }
 
   async run(options: RunOptions): Promise<number | undefined> {
     const stopForwarding = this.terminal.onSignal((signal) => void this.forward(signal));
@@ -96,8 +171,19 @@ class OneOffRun {
     const [result] = await Promise.all([this.terminal.attach(this.pod, this.abort.signal), this.waitForStart()]);
     if (result === undefined) throw new UserError('the connection closed before the command had ended');
     if (result.status !== 'Success') await this.followLog(result.message);
-    // The pod's phase follows only when its sandbox has stopped.
-    const ended = await this.waitFor((pod) => hasExited(pod) || podStateOf(pod, 0).exitCode !== undefined);
+    return this.waitForExit();
+  }
+
+  private async waitForExit(): Promise<number> {
+    const limit = this.pod.spec?.activeDeadlineSeconds;
+    // The pod's phase follows only when its sandbox has stopped. Only the phase tells whether the time limit has ended it.
+    const ended = await this.waitFor((pod) =>
+      limit === undefined ? hasExited(pod) || podStateOf(pod, 0).exitCode !== undefined : isPodTerminal(pod),
+    );
+    if (limit !== undefined && ended.status?.reason === 'DeadlineExceeded')
+      throw new UserError(
+        `${this.podName} was stopped after ${formatDuration(limit * 1000)}; x-nestor.max_duration allows more`,
+      );
     return podStateOf(ended, 0).exitCode ?? 1;
   }
 
@@ -123,7 +209,7 @@ class OneOffRun {
     const { running, terminated, waiting } = status?.containerStatuses?.[0]?.state ?? {};
     if (!(running ?? terminated) || /StartError|ContainerCannotRun/.test(terminated?.reason ?? ''))
       throw new UserError(
-        `the command cannot start: ${terminated?.message ?? waiting?.message ?? status?.message ?? 'a pre_start hook has failed'}`,
+        `the command cannot start: ${terminated?.message ?? waiting?.message ?? status?.message ?? 'its pod has ended'}`,
       );
     this.hasStarted = true;
   }
