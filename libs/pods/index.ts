@@ -6,6 +6,7 @@ export {
   encodeHookSteps,
   type HookStep,
   overlapAnnotation,
+  pidsLimitPrefix,
   postStartCondition,
   stopSignalPrefix,
   survivesPostStartAnnotation,

@@ -1,9 +1,11 @@
-// How pods and CronJobs ask Nestor for hooks, users, signals and schedules as Docker has them.
+// How pods and CronJobs ask Nestor for hooks, users, signals, limits and schedules as Docker has them.
 
 /** On a pod, followed by the name of a container: like `userAnnotation`, for that container alone. */
 export const containerUserPrefix = 'user.nestor.dev/';
 /** On a pod, followed by the name of a container: the signal that stops it. The API drops `lifecycle.stopSignal`, which is alpha. */
 export const stopSignalPrefix = 'stop-signal.nestor.dev/';
+/** On a pod, followed by the name of a container: how many processes and threads it may have. It cannot raise the node's limit. */
+export const pidsLimitPrefix = 'pids-limit.nestor.dev/';
 
 /** On a pod: a container whose postStart hook fails keeps running, and the pod gets `postStartCondition`. */
 export const survivesPostStartAnnotation = 'nestor.dev/survives-post-start';

@@ -4,6 +4,7 @@ import { resources, type Service } from '#api';
 import { type Informer, type InformerFactory } from '#controller';
 import { goQuote } from '#machinery';
 import { exists } from '#host';
+import { pidsLimitPrefix } from '#pods';
 import { type ContainerConfig, type ContainerRuntime, type Mount } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
@@ -72,8 +73,10 @@ export class ContainerConfigurator {
       seccompRoot: await this.findSeccompRoot(sources),
     });
     // Each container has the pod's limit too, because pods have no cgroup with Docker's systemd driver.
-    const { podPidsLimit: pidsLimit } = this.config;
-    return pidsLimit === undefined ? config : { ...config, resources: { ...config.resources, pidsLimit } };
+    const asked = Number(pod.metadata?.annotations?.[`${pidsLimitPrefix}${container.name}`]);
+    const ownLimit = Number.isSafeInteger(asked) && asked > 0 ? asked : Infinity;
+    const pidsLimit = Math.min(this.config.podPidsLimit ?? Infinity, ownLimit);
+    return pidsLimit === Infinity ? config : { ...config, resources: { ...config.resources, pidsLimit } };
   }
 
   /** The directory that has the container's `Localhost` profile. DaemonSets install profiles in the node's directory. */

@@ -1,9 +1,13 @@
 import { type Container, type EnvVar, type ResourceRequirements } from '#api';
+import { pidsLimitPrefix } from '#pods';
 import { type Dictionary } from '../load/shapes';
 import { byteQuantity, isProduction, literal, type ServiceContext } from './context';
 import { probesOf } from './health';
 import { lifecycleOf } from './lifecycle';
 import { containerSecurityOf } from './security';
+
+/** The kernel's default. */
+const CPU_PERIOD_MICROSECONDS = 100_000;
 
 /** The image of a service. Without `image`, it has the name that Docker gives the build. */
 export function imageOf({ project, name, service }: Pick<ServiceContext, 'project' | 'name' | 'service'>): string {
@@ -64,11 +68,23 @@ function resourcesOf(context: ServiceContext): ResourceRequirements {
       throw context.error(key, 'it differs from deploy.resources');
     return service[key] || inDeploy;
   };
-  const limit = quantities(agreed('cpus', limits?.cpus), agreed('mem_limit', limits?.memory));
+  const cpus = agreed('cpus', limits?.cpus);
+  const { cpu_quota: quota = 0, cpu_period: period } = service;
+  if (cpus && quota) throw context.error('cpu_quota', 'cpu_quota and cpus exclude each other');
+  const limit = quantities(cpus || quota / (period || CPU_PERIOD_MICROSECONDS), agreed('mem_limit', limits?.memory));
   const request = quantities(reservations?.cpus, agreed('mem_reservation', reservations?.memory));
   // Kubernetes would reserve the whole limit, and so not start what Docker starts.
   const nothing = Object.fromEntries(Object.keys(limit).map((resource) => [resource, '0']));
   return { limits: limit, requests: { ...nothing, ...request } };
+}
+
+/** The pod's annotation for the number of processes that a container may have. @throws ComposeError */
+export function pidsLimitAnnotationOf(context: ServiceContext, container = context.objectName): Record<string, string> {
+  const { pids_limit: own, deploy } = context.service;
+  const limit = own || deploy?.resources?.limits?.pids;
+  if (!limit) return {};
+  context.requireNestor('pids_limit', 'limits the processes of a container', 'remove the key');
+  return { [`${pidsLimitPrefix}${container}`]: String(limit) };
 }
 
 function quantities(cpus?: number, memory?: number): Record<string, string> {

@@ -66,6 +66,12 @@ export interface ProjectContext {
   readonly note: Note;
 }
 
+/** For a protection that the file asks for and does not get. On the cluster of `nestor up` it is a note. @throws ComposeError */
+export function refuseOnServers({ target, note }: ProjectContext, problem: ComposeError): void {
+  if (isProduction(target)) throw problem;
+  note(problem.position, problem.message);
+}
+
 /** An object of any kind. */
 export type Manifest = KubernetesObject & { readonly kind: string; readonly metadata: ObjectMeta & { name: string } };
 
@@ -109,8 +115,7 @@ export class ServiceContext {
 
   /** A note about a key of the service, such as `deploy.mode`, or about one `item` of the list at that key. */
   note(path: string, message: string, item?: object): void {
-    const isInherited = this.hook !== undefined && !Object.hasOwn(this.hook, path.split('.')[0] ?? '');
-    if (isInherited) return;
+    if (this.isInherited(path)) return;
     this.parent.note(positionOf(item) ?? this.positionOf(path), `${this.path}.${path}: ${message}`);
   }
 
@@ -118,11 +123,21 @@ export class ServiceContext {
     return new ComposeError(positionOf(item) ?? this.positionOf(path), `${this.path}.${path}: ${message}`);
   }
 
+  /** See the function of this name. @throws ComposeError */
+  refuseOnServers(path: string, message: string, item?: object): void {
+    if (!this.isInherited(path)) refuseOnServers(this.parent, this.error(path, message, item));
+  }
+
   /** For what only Nestor's nodes do. Printed manifests may be meant for them, so those get a note. @throws ComposeError */
   requireNestor(path: string, what: string, wayOut: string): void {
     const message = `only Nestor ${what}; on other clusters, ${wayOut}`;
     if (this.target.hasKubelets === true) throw this.error(path, message);
     if (mayLackNestor(this.target)) this.note(path, message);
+  }
+
+  /** Whether this is a hook that has the key from its service, which has reported it. */
+  private isInherited(path: string): boolean {
+    return this.hook !== undefined && !Object.hasOwn(this.hook, path.split('.')[0] ?? '');
   }
 
   private positionOf(path: string): Position | undefined {

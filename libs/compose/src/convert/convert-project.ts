@@ -3,10 +3,11 @@ import { type Job } from '#api';
 import { isObject, jsonEquals } from '#machinery';
 import { createYamlDocument, formatYamlDocument } from '#yaml-printer';
 import { labelValue, projectLabel } from '../labels';
-import { ComposeError, positionOf } from '../problems';
-import { sourcesOf } from '../project';
+import { findLimitedKeys } from '../load/check-project';
+import { collectError, ComposeError, positionOf, throwAll } from '../problems';
+import { sourcesOf, splitJobs } from '../project';
 import { claimNameOf } from './claims';
-import { type Manifest, type ProjectContext, ServiceContext } from './context';
+import { type Manifest, type ProjectContext, refuseOnServers, ServiceContext } from './context';
 import { withDomainDefaults } from './domain';
 import { fileObjectName } from './file-objects';
 import { planServices } from './group-services';
@@ -42,6 +43,7 @@ export function objectId({ kind, metadata }: { kind?: string; metadata?: { name?
 
 /** Converts the selected services. Reads the files of configs, secrets and copied bind mounts. @throws ComposeError */
 export function convertProject(given: ProjectContext): Plan {
+  reportHardening(given);
   const context = withDirectoryVolumes(withDomainDefaults(withJobTriggers(given)));
   const { project, target } = context;
   const contexts = project.selected.map((name) => new ServiceContext(context, name));
@@ -68,6 +70,15 @@ export function convertProject(given: ProjectContext): Plan {
       ...fileIds('secrets', 'Secret'),
     ]),
   };
+}
+
+function reportHardening(context: ProjectContext): void {
+  const { services, selected } = context.project;
+  const keys = findLimitedKeys(splitJobs(Object.fromEntries(selected.map((name) => [name, services[name] ?? {}]))));
+  const errors: ComposeError[] = [];
+  for (const { position, message } of keys.filter(({ severity }) => severity === 'hardening'))
+    collectError(errors, () => refuseOnServers(context, new ComposeError(position, message)));
+  throwAll(errors);
 }
 
 function distinct(objects: readonly Manifest[]): Manifest[] {

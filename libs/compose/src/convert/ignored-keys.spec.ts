@@ -14,25 +14,13 @@ const withSecret = (keys: string): string =>
 
 it.each([
   [withVolume('{ driver: rclone }'), 'volumes.data: the driver rclone is not supported'],
-  [nfs('sec=krb5p'), 'the option sec=krb5p is not supported'],
-  [withVolume('{ driver_opts: { type: none, o: "bind,noexec", device: /srv } }'), 'the option noexec'],
   [
     'services: { a: { image: a, volumes: [d:/d] }, b: { image: b, volumes: [d:/d] } }\nvolumes: { d: { driver_opts: { type: tmpfs } } }',
     'a and b would each get a tmpfs of their own',
   ],
   [web('scale: 2', 'volumes: [/uploads]'), '/uploads would start empty in each replica'],
   [web('deploy: { mode: global }', 'volumes: [/uploads]'), 'x-nestor: { ephemeral: true }'],
-  [web('security_opt: ["seccomp=strict.json"]'), 'seccomp=strict.json is not supported'],
-  [web('security_opt: ["apparmor:strict"]'), 'apparmor:strict is not supported'],
-  [web('security_opt: ["label:type:svirt_apache_t"]'), 'label:type:svirt_apache_t is not supported'],
-  [withSecret('uid: "1000", mode: 0400'), 'key can only belong to root'],
   [web('sysctls: { net.ipv4.ip_forward: 0 }'), 'net.ipv4.ip_forward is not supported'],
-  [web('tmpfs: ["/tmp:noexec"]'), 'the option noexec is not supported'],
-  [web('userns_mode: keep-id'), 'services.web.userns_mode is not supported'],
-  [web('runtime: runsc'), 'services.web.runtime is not supported'],
-  [web('umask: "0027"'), 'services.web.umask is not supported'],
-  [web('pids_limit: 100'), 'services.web.pids_limit is not supported'],
-  [web('cpu_quota: 50000'), 'use cpus'],
   [web('devices: [/dev/ttyUSB0]'), 'services.web.devices is not supported'],
   [web('pid: container:other'), 'container:other is not supported'],
   [web('stop_signal: SIGNOPE'), 'SIGNOPE is no signal'],
@@ -42,9 +30,32 @@ it.each([
     `${web()}networks: { default: { driver_opts: { com.docker.network.bridge.host_binding_ipv4: 127.0.0.1 } } }`,
     'put the address into each port',
   ],
-  [`${web('pid: host')}  guest: { image: a, network_mode: "service:web" }`, 'it would also apply to guest'],
 ])('refuses %j', (file, message) => {
   for (const target of [localCluster, servers]) expect(() => convert(file, target)).toThrow(message);
+});
+
+it.each([
+  [nfs('sec=krb5p'), 'the option sec=krb5p is not supported'],
+  [withVolume('{ driver_opts: { type: none, o: "bind,noexec", device: /srv } }'), 'the option noexec'],
+  [web('security_opt: ["seccomp=strict.json"]'), 'seccomp=strict.json is not supported'],
+  [web('security_opt: ["apparmor:strict"]'), 'apparmor:strict is not supported'],
+  [web('security_opt: ["label:type:svirt_apache_t"]'), 'label:type:svirt_apache_t is not supported'],
+  [withSecret('uid: "1000", mode: 0400'), 'key belongs to root'],
+  [web('tmpfs: ["/tmp:noexec"]'), 'the option noexec is not supported'],
+  [web('userns_mode: keep-id'), 'services.web.userns_mode is not supported'],
+  [web('runtime: runsc'), 'services.web.runtime is not supported'],
+  [web('umask: "0027"'), 'services.web.umask is not supported'],
+  [`${web('pid: host')}  guest: { image: a, network_mode: "service:web" }`, 'it would also apply to guest'],
+])('refuses %j on servers, and has a note on a laptop', (file, message) => {
+  expect(() => convert(file, servers)).toThrow(message);
+  expect(convert(file).warnings).toContainEqual(expect.stringContaining(message));
+});
+
+it('limits processor time and processes', () => {
+  expect(podOf(web('cpu_quota: 50000', 'pids_limit: 100'))).toMatchObject({
+    metadata: { annotations: { 'pids-limit.nestor.dev/web': '100' } },
+    spec: { containers: [{ resources: { limits: { cpu: '500m' } } }] },
+  });
 });
 
 it('mounts a share read-only if its options say so', () => {

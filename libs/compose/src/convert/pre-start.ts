@@ -3,7 +3,7 @@ import { type Container } from '#api';
 import { containerUserPrefix } from '#pods';
 import { type PreStartHook, serviceShape } from '../load/keys';
 import { networkOwnerOf } from '../project';
-import { containerOf } from './container';
+import { containerOf, pidsLimitAnnotationOf } from './container';
 import { ServiceContext } from './context';
 import { type PodMounts } from './pod-mounts';
 import { userIdsOf } from './security';
@@ -27,6 +27,7 @@ export function preStartOf(context: ServiceContext, pod: PodMounts): PreStart {
       own.requireNestor('user', 'resolves the names of users', 'give numbers');
       annotations[`${containerUserPrefix}${name}`] = hook.user;
     }
+    Object.assign(annotations, pidsLimitAnnotationOf(own, name));
     const { securityContext, ...container } = containerOf(own);
     // The pod of the hooks has this profile as its default.
     const isDefault = runsInOwnPod(context, hook) && securityContext?.seccompProfile?.type === 'RuntimeDefault';

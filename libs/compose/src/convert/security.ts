@@ -54,7 +54,7 @@ export function containerSecurityOf(context: ServiceContext): SecurityContext {
     const setting = securityOptions.get(written);
     if (relaxingOption.test(written)) context.note('security_opt', `${option} has no effect`);
     else if (setting === undefined)
-      throw context.error(
+      context.refuseOnServers(
         'security_opt',
         `${option} is not supported; remove it to run with the node's default profile`,
       );

@@ -4,7 +4,7 @@ import { type Dependency, type Schedule } from '../load/keys';
 import { dependenciesOf, replicasOf } from '../project';
 import { type Build, buildOf } from './build';
 import { volumeCopyPodOf, volumeGroupOf } from './claims';
-import { containerOf } from './container';
+import { containerOf, pidsLimitAnnotationOf } from './container';
 import { type Manifest, ServiceContext, simulatedEndOf, splitLabels, wholeSeconds } from './context';
 import { domainObjectsOf, drainSecondsOf, withHandover } from './domain';
 import { lacksHealthCheck, unhealthyAfterMs, withImageHealthCheck } from './health';
@@ -118,6 +118,7 @@ function podMetadataOf(
       ...given.annotations,
       ...userAnnotationOf(context),
       ...stopSignalAnnotationOf(context),
+      ...pidsLimitAnnotationOf(context),
       ...ofHooks,
       ...(unhealthyAfter !== undefined && { [unhealthyAfterAnnotation]: String(unhealthyAfter) }),
       // A mounted file does not change in a running pod, so new content needs new pods.

@@ -50,7 +50,7 @@ function checkOwner({ context, plan }: Member, guests: readonly Member[]): void 
     const other = guests.find((guest) => !jsonEquals(guest.context.service[key], context.service[key]));
     const givesRights = key === 'group_add' ? context.service.group_add?.length : context.service[key] === 'host';
     if (givesRights && other !== undefined)
-      throw context.error(
+      context.refuseOnServers(
         key,
         `it would also apply to ${other.plan.name}, which uses this network; remove it, or set it there too`,
       );

@@ -3,7 +3,7 @@ import { type Volume } from '../load/keys';
 import { resolvePath } from '../load/shapes';
 import { ComposeError, positionOf } from '../problems';
 import { sourcesOf } from '../project';
-import { type ProjectContext } from './context';
+import { type ProjectContext, refuseOnServers } from './context';
 import { memory, type VolumeSource } from './pod-mounts';
 
 const honouredOption = /^(r?bind|r[ow]|addr=.*)$/;
@@ -32,16 +32,17 @@ function optionsOf({ driver_opts: { type: _type, device: _device, o = '', ...oth
 }
 
 /** @throws ComposeError */
-export function checkMountOptions({ note }: ProjectContext, key: string, volume: Volume): void {
+export function checkMountOptions(context: ProjectContext, key: string, volume: Volume): void {
   const position = positionOf(volume, 'driver_opts');
   const unused = optionsOf(volume).filter((option) => !honouredOption.test(option));
   const protecting = unused.find((option) => protectingOption.test(option));
   if (protecting !== undefined) {
     const problem = `the option ${protecting} is not supported`;
-    throw new ComposeError(position, `volumes.${key}: ${problem}; remove it to mount without that protection`);
+    const wayOut = 'remove it to mount without that protection';
+    refuseOnServers(context, new ComposeError(position, `volumes.${key}: ${problem}; ${wayOut}`));
   }
-  const names = unused.map((option) => option.split('=')[0]);
-  if (names.length > 0) note(position, `volumes.${key}: the options ${names.join(', ')} have no effect`);
+  const names = unused.filter((option) => option !== protecting).map((option) => option.split('=')[0]);
+  if (names.length > 0) context.note(position, `volumes.${key}: the options ${names.join(', ')} have no effect`);
 }
 
 function sourceOf({ project }: ProjectContext, key: string, volume: Volume): VolumeSource {

@@ -77,7 +77,10 @@ function mountTmpfs(context: ServiceContext, pod: PodMounts, entry: string): voi
     const bytes = option.startsWith('size=') ? parseBytes(option.slice('size='.length)) : undefined;
     if (bytes !== undefined) size = bytes;
     else if (['noexec', 'nosuid'].includes(option))
-      throw context.error('tmpfs', `the option ${option} is not supported; remove it to run without that protection`);
+      context.refuseOnServers(
+        'tmpfs',
+        `the option ${option} is not supported; remove it to run without that protection`,
+      );
     else if (!fulfilledTmpfsOption.test(option)) context.note('tmpfs', `the option ${option} has no effect`);
   }
   pod.add(memory(size), { mountPath: posix.resolve('/', path), readOnly: options.includes('ro') || undefined });
@@ -89,11 +92,9 @@ function checkFileOwners(context: ServiceContext): void {
     for (const reference of context.service[kind] ?? []) {
       const { source, uid = '0', gid = '0', mode = 0o444 } = reference;
       if (uid === '0' && gid === '0') continue;
-      if ((mode & 0o004) === 0) {
-        const wayOut = 'remove mode to let all users of the container read it, or remove uid and gid';
-        throw context.error(kind, `${source} can only belong to root; ${wayOut}`, reference);
-      }
-      context.note(kind, `${source} belongs to root, and all users of the container can read it`, reference);
+      const problem = `${source} belongs to root, and all users of the container can read it`;
+      if ((mode & 0o004) === 0) context.refuseOnServers(kind, `${problem}; remove mode, or uid and gid`, reference);
+      else context.note(kind, problem, reference);
     }
 }
 

@@ -111,9 +111,15 @@ function whyDisabled(name: string, known: readonly string[]): string {
   return known.includes(name) ? 'whose profile is not active' : `which is not defined${suggestion(name, known)}`;
 }
 
-/** Reports each key that the table of keys marks as a note or an error. @throws ComposeError with all errors */
-export function reportLimitations(file: ComposeFile, note: Note): void {
-  const errors: ComposeError[] = [];
+/** A key of a file that asks for something that Nestor does not do. */
+export interface LimitedKey {
+  readonly severity: Limitation['severity'];
+  readonly position: Position | undefined;
+  readonly message: string;
+}
+
+export function findLimitedKeys(file: ComposeFile): LimitedKey[] {
+  const found: LimitedKey[] = [];
   const visit = (value: unknown, shape: Shape<unknown>, path: string, outer?: Position): void => {
     if (typeof value !== 'object' || value === null) return;
     for (const [key, inner] of Object.entries(value)) {
@@ -124,15 +130,21 @@ export function reportLimitations(file: ComposeFile, note: Note): void {
       // The short syntax yields keys that are not written anywhere.
       const position = positionOf(value, key) ?? outer;
       if (limitation === undefined) visit(inner, innerShape, innerPath, position);
-      else if (asksForNothing(inner, limitation)) continue;
-      else if (limitation.severity === 'note')
-        note(position, `${innerPath.slice(1)} has no effect: ${limitation.reason}`);
-      else if (limitation.severity === 'error')
-        errors.push(new ComposeError(position, `${innerPath.slice(1)} is not supported: ${limitation.reason}`));
+      if (limitation === undefined || asksForNothing(inner, limitation)) continue;
+      const { severity, reason } = limitation;
+      const verdict = severity === 'note' ? 'has no effect' : 'is not supported';
+      found.push({ severity, position, message: `${innerPath.slice(1)} ${verdict}: ${reason}` });
     }
   };
   visit(file, fileShape, '');
-  throwAll(errors);
+  return found;
+}
+
+/** Reports the notes and errors of the table of keys. The converter reports `hardening`, because it knows the cluster. @throws ComposeError */
+export function reportLimitations(file: ComposeFile, note: Note): void {
+  const { note: notes = [], error: errors = [] } = Object.groupBy(findLimitedKeys(file), ({ severity }) => severity);
+  for (const { position, message } of notes) note(position, message);
+  throwAll(errors.map(({ position, message }) => new ComposeError(position, message)));
 }
 
 function asksForNothing(value: unknown, { fulfilled }: Limitation): boolean {

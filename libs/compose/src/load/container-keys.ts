@@ -2,10 +2,12 @@
 import {
   boolean,
   bytes,
+  count,
   dictionary,
   duration,
   error,
   fileMode,
+  hardening,
   list,
   localPath,
   mapping,
@@ -16,6 +18,7 @@ import {
   orList,
   orShort,
   refined,
+  scalar,
   text,
   withoutEffect,
 } from './shapes';
@@ -34,15 +37,13 @@ import {
 
 const noSuchSetting = withoutEffect('Kubernetes has no such setting for a container');
 const useCpus = withoutEffect('Kubernetes has no such setting; use cpus');
-const otherCpuLimit = error('the container would run without this limit; use cpus', 0, -1, '');
-export const noSuchLimit = error(
-  'Kubernetes has no such limit for a container; remove the key to run without it',
-  0,
-  -1,
+const noSuchLimit = hardening('Kubernetes has no such limit for a container; remove the key to run without it');
+/** 0 and -1 mean that there is none. */
+export const limit = scalar('a whole number', (value) =>
+  /^(-1|\d+)$/.test(value) ? Math.max(0, Number(value)) : undefined,
 );
 const noDevices = error('containers get no devices of the node; remove the key, or set privileged for all of them');
 export const noGpus = error('containers get no GPUs; remove the key to run without one');
-export const noProcessLimit = noSuchLimit;
 export const windowsOnly = withoutEffect('it is for Windows containers');
 export const podNetwork = withoutEffect("pods get their addresses and interfaces from the cluster's network");
 export const noModels = error('Nestor has no model runner; run the model as a service');
@@ -65,7 +66,10 @@ export const mount = mapping(
     bind: mapping({
       create_host_path: boolean,
       propagation: oneOf(...propagations),
-      recursive: error('a bind mount includes the mounts below it; remove the key, or mount another path', 'enabled'),
+      recursive: hardening(
+        'a bind mount includes the mounts below it; remove the key, or mount another path',
+        'enabled',
+      ),
       selinux: needless,
     }),
     volume: mapping({ nocopy: boolean, subpath: text, labels: withoutEffect('give the labels to a named volume') }),
@@ -110,7 +114,7 @@ const ownKeys = {
     // The node rotates each log.
     options: needless,
   }),
-  runtime: error("the container would run with the node's default runtime; remove the key", 'runc', 'crun', ''),
+  runtime: hardening("the container would run with the node's default runtime; remove the key", 'runc', 'crun', ''),
   models: noModels,
 
   // Files
@@ -121,7 +125,7 @@ const ownKeys = {
   tmpfs: oneOrMoreNames,
   shm_size: bytes,
   read_only: boolean,
-  umask: error(
+  umask: hardening(
     "new files would get the permissions of 0022; call umask in the container's entrypoint",
     0o22,
     '0022',
@@ -139,7 +143,11 @@ const ownKeys = {
   security_opt: names,
   uts: noSuchSetting,
   cgroup: withoutEffect('each container has a cgroup namespace of its own', 'private'),
-  userns_mode: error("the container would run in the node's user namespace; remove the key, and set user", 'host', ''),
+  userns_mode: hardening(
+    "the container would run in the node's user namespace; remove the key, and set user",
+    'host',
+    '',
+  ),
   devices: noDevices,
   device_cgroup_rules: noDevices,
   gpus: noGpus,
@@ -152,19 +160,19 @@ const ownKeys = {
   mem_reservation: bytes,
   cpu_count: windowsOnly,
   cpu_percent: windowsOnly,
-  cpu_period: useCpus,
-  cpu_quota: otherCpuLimit,
+  cpu_period: count,
+  cpu_quota: limit,
   cpu_rt_period: useCpus,
   cpu_rt_runtime: useCpus,
   cpu_shares: useCpus,
-  cpuset: error('the container would run on all processors; use cpus', ''),
+  cpuset: hardening('the container would run on all processors; use cpus', ''),
   blkio_config: noSuchLimit,
   cgroup_parent: noSuchSetting,
   mem_swappiness: noSuchSetting,
   memswap_limit: noSuchSetting,
   oom_kill_disable: noSuchSetting,
   oom_score_adj: noSuchSetting,
-  pids_limit: noSuchLimit,
+  pids_limit: limit,
   ulimits: withoutEffect("the container has the limits of the node's runtime"),
 
   // Network

@@ -1,14 +1,14 @@
 /**
- * Every key of the Compose specification, with container-keys.ts. A key is honoured unless it is `needless`, `withoutEffect` or an `error`.
+ * Every key of the Compose specification, with container-keys.ts. A key is honoured unless it is `needless`, `withoutEffect`, `hardening` or an `error`.
  * It is an error if ignoring it could do harm. Where only some values of a key can be honoured, the converter reports the others.
  */
 import {
   containerKeys,
   fileReferences,
+  limit,
   type mount,
   noGpus,
   noModels,
-  noSuchLimit,
   podNetwork,
   preStartHook,
   windowsOnly,
@@ -89,7 +89,7 @@ const deploy = mapping({
   labels: assignments,
   endpoint_mode: oneOf('vip', 'dnsrr'),
   resources: mapping({
-    limits: mapping({ cpus: number, memory: bytes, pids: noSuchLimit }),
+    limits: mapping({ cpus: number, memory: bytes, pids: limit }),
     reservations: mapping({ cpus: number, memory: bytes, devices: noGpus, generic_resources: noGpus }),
   }),
   placement: mapping({

@@ -14,7 +14,7 @@ export interface DecodeContext extends Interpolation {
 
 /** Why a key is not honoured. */
 export interface Limitation {
-  readonly severity: 'none' | 'note' | 'error';
+  readonly severity: 'none' | 'note' | 'hardening' | 'error';
   readonly reason: string;
   /** The values that ask for what happens anyway. They are not reported. A boolean is text here. */
   readonly fulfilled: readonly unknown[];
@@ -119,6 +119,11 @@ export const needless: Shape<unknown> = { ...anything, limitation: { severity: '
 /** The project runs without this key, with a note. */
 export function withoutEffect(reason: string, ...fulfilled: (string | number)[]): Shape<unknown> {
   return { ...anything, limitation: { severity: 'note', reason, fulfilled } };
+}
+
+/** Without this key, a container is less confined. That is an error on servers, and a note on a laptop. The reason names the way out. */
+export function hardening(reason: string, ...fulfilled: (string | number)[]): Shape<unknown> {
+  return { ...anything, limitation: { severity: 'hardening', reason, fulfilled } };
 }
 
 /** The project must not run with this key. The reason names the way out. */

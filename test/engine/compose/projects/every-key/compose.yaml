@@ -108,6 +108,9 @@ services:
     volumes_from: [cache]
     privileged: true
     pid: host
+    cpu_quota: 25000
+    cpu_period: 50000
+    pids_limit: 100
   worker:
     image: example/worker
     build: { dockerfile_inline: FROM scratch }
@@ -117,7 +120,7 @@ services:
       replicas: 3
       labels: { cost: high }
       endpoint_mode: vip
-      resources: { limits: { cpus: '2', memory: 1g }, reservations: { cpus: '0.25', memory: 32m } }
+      resources: { limits: { cpus: '2', memory: 1g, pids: 50 }, reservations: { cpus: '0.25', memory: 32m } }
       placement:
         constraints: [node.labels.disk == ssd]
         preferences: [{ spread: node.labels.zone }]
