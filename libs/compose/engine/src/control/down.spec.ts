@@ -1,3 +1,7 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { resources } from '#api';
 import { NotConfirmedError, PlanChangedError } from '#plans';
 import { Shop } from '../engine.fixture';
@@ -70,6 +74,37 @@ it('removes the services of an invalid file, but refuses to delete volumes by it
   expect(await shop.list('Deployment')).toHaveLength(2);
   await shop.down(invalid);
   expect(await shop.list()).toEqual([data, files]);
+});
+
+describe('in Git repositories', () => {
+  let root: string;
+  const named = { ...file, name: 'shop' };
+  const inRepository = (name: string) => ({ projectDirectory: join(root, name), file: `${name}.yaml` });
+
+  beforeEach(async () => {
+    root = mkdtempSync(join(tmpdir(), 'repositories-'));
+    for (const name of ['shop', 'unrelated']) {
+      execFileSync('git', ['init', '--quiet', join(root, name)], { stdio: 'pipe' });
+      const identity = ['-c', 'user.name=test', '-c', 'user.email=test@example.com'];
+      execFileSync('git', [...identity, '-C', join(root, name), 'commit', '--allow-empty', '--message', 'First']);
+    }
+    shop = new Shop();
+    await shop.up(named, inRepository('shop'));
+  });
+  afterEach(() => rmSync(root, { recursive: true }));
+
+  it("deletes the volumes of another repository's project only if that risk is accepted", async () => {
+    const flags = { ...inRepository('unrelated'), volumes: true, yes: true };
+    await expect(shop.down(named, flags)).rejects.toThrow('--accept other-repository:shop');
+    expect(await shop.list('Deployment', 'PersistentVolumeClaim')).toHaveLength(4);
+    await shop.down(named, { ...flags, accept: ['other-repository:shop'] });
+    expect(await shop.list()).toEqual([]);
+  });
+
+  it('deletes the volumes by another file of the same repository', async () => {
+    await shop.down(named, { ...inRepository('shop'), file: 'renamed.yaml', volumes: true });
+    expect(await shop.list()).toEqual([]);
+  });
 });
 
 describe('on a terminal', () => {

@@ -1,7 +1,8 @@
 import { directoryLabel, labelValue, objectId, projectLabel } from '#compose';
 import { describeRelease, isFinished, type Removal } from '#compose/releases';
-import { type Deletion, type Plan, type PlanFlags, runPlan } from '#plans';
+import { type Deletion, nameRisk, type Plan, type PlanFlags, type Risk, runPlan } from '#plans';
 import { findDataAtRisk } from '../state/container-data';
+import { readCheckout } from '../state/git-state';
 import { removeNamespaceIfEmpty } from '../state/namespace';
 import { hasPods, isClaim, type LiveObject, serviceOf, writtenDigest } from '../state/project-objects';
 import { listHistory } from '../state/records';
@@ -37,6 +38,7 @@ interface DownFacts {
   readonly selected: readonly LiveObject[];
   /** The selected claims that are deleted, each with what that means for its data. */
   readonly doomed: ReadonlyMap<LiveObject, Deletion>;
+  readonly repositoryRisks: readonly Risk[];
 }
 
 /** Removes the services of the files, each before those that it depends on. Volumes go only with `--volumes`. */
@@ -76,7 +78,28 @@ async function collectDown(session: Session, named: readonly string[], options: 
   const deletions = await describeClaimDeletions(session, claims);
   const doomed = new Map(claims.map((claim, index) => [claim, deletions[index]!]));
   const removal = { ...scope, claims: nameClaims(claims, deletions) };
-  return { removal, releases, cancelled, owned, removable, staying, inContainers, selected, doomed };
+  const repositoryRisks = claims.length === 0 ? [] : await findRepositoryRisks(session, owned);
+  return { removal, releases, cancelled, owned, removable, staying, inContainers, selected, doomed, repositoryRisks };
+}
+
+/** Two repositories can give their projects the same name, and their volumes too. */
+async function findRepositoryRisks(
+  { cluster, objects, project }: Session,
+  owned: readonly LiveObject[],
+): Promise<Risk[]> {
+  if (project === undefined || cluster.local?.isServer === false) return [];
+  if (owned.some((one) => objects.sharesFileWith(one))) return [];
+  const [checkout, history] = await Promise.all([readCheckout(project.directory), listHistory(objects)]);
+  const own = checkout?.git.repository;
+  const deployers = history.flatMap(({ status, repository }) => (status === 'deployed' && repository) || []);
+  if (own === undefined || deployers.length === 0 || deployers.includes(own)) return [];
+  return [
+    {
+      name: nameRisk('other-repository', objects.project),
+      harm: `${objects.project} was deployed from the repository ${deployers.at(-1)}, and your files are in ${own}, so this may delete the data of another application`,
+      safeWay: 'Run the command in that repository, or select your own project with --project-name or --namespace',
+    },
+  ];
 }
 
 /** The project's own pods do not count, because they go with their workloads. */
@@ -92,7 +115,8 @@ async function withoutUsedClaims(
   return claims.filter((claim) => ![...staying, ...foreign].some((user) => uses(user, claim)));
 }
 
-function planDown(session: Session, { cancelled, removable, inContainers, selected, doomed }: DownFacts): Plan {
+function planDown(session: Session, facts: DownFacts): Plan {
+  const { cancelled, removable, inContainers, selected, doomed, repositoryRisks } = facts;
   const workloads = removable.filter(hasPods);
   const deletes = [
     ...inContainers.map(([service, paths]) => ({
@@ -108,7 +132,7 @@ function planDown(session: Session, { cancelled, removable, inContainers, select
       ...cancelled.map((release) => `It first cancels ${describeRelease(release)}.`),
     ],
     deletes,
-    risks: findDeletionRisks(session, [...removable, ...doomed.keys()]),
+    risks: [...findDeletionRisks(session, [...removable, ...doomed.keys()]), ...repositoryRisks],
     keeps: selected.filter((claim) => !doomed.has(claim)).map(({ metadata }) => `the volume ${metadata?.name}`),
     // The digest changes when somebody deploys the service again.
     reliesOn: [...workloads, ...doomed.keys()].map((object) => [object.metadata?.uid, writtenDigest(object)]),

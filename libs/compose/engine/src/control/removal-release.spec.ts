@@ -4,6 +4,7 @@ import { forbidden } from '#machinery';
 import { listReleases } from '../release/list-releases';
 import { rollback } from '../release/rollback';
 import { ShopOnServers } from '../servers.fixture';
+import { rm } from './lifecycle';
 import { submitRemoval } from './removal-release';
 
 const db = { image: 'db', restart: 'always', volumes: ['data:/data'] };
@@ -117,6 +118,13 @@ it('is in the history if services remain, and a rollback undoes it', async () =>
   ]);
   await rollback(shop.session(), { waitTimeout: 60 });
   expect(await shop.list('Deployment')).toEqual(['deployment/db', 'deployment/web']);
+});
+
+it('removes a stopped service for rm, as a release', async () => {
+  await shop.up({ ...file, services: { db, web, setup: { image: 'setup' } } });
+  await rm(shop.session(), [], { force: true });
+  expect(await shop.list('Deployment', 'Job')).toEqual(['deployment/db', 'deployment/web']);
+  expect(shop.api.list(releases).map(({ spec }) => spec.command)).toContain('rm setup');
 });
 
 it('removes nothing for rm if the service runs when its turn comes', async () => {

@@ -28,8 +28,6 @@ export async function listReleaseObjects(objects: ProjectObjects): Promise<LiveR
   }
 }
 
-export const findReleaseObjects = listReleaseObjects;
-
 async function takesReleases({ client }: ProjectObjects): Promise<boolean> {
   const path = groupVersionPath(releases.group, releases.version);
   const discovery: unknown = await ignoring(client.raw({ method: 'GET', path }), 'NotFound');
