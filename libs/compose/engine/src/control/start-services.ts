@@ -9,7 +9,7 @@ import { type Goal, type OrderedService, StartOrder } from './start-order';
 
 export interface Startable extends Omit<OrderedService, 'isAwaited'> {
   /** Called once, when the dependencies allow it. Absent: only the dependencies are awaited. */
-  readonly start?: () => Promise<Change | 'started'>;
+  readonly start?: (observer: Observer) => Promise<Change | 'started'>;
 }
 
 export interface StartOptions {
@@ -137,7 +137,7 @@ export class ServiceStarter {
     for (const dependency of dependencies.filter((one) => !order.isMet(one)))
       note(undefined, `${name} starts without ${dependency.name}, which has failed and is not required`);
     if (start === undefined) return void this.applied.add(name);
-    const change = await start();
+    const change = await start(this.observer);
     this.observer.say(`Service ${name} ${change}`);
     this.applied.add(name);
     if (change !== 'unchanged') {

@@ -8,6 +8,7 @@ import { listAwaited, recordedDependencies } from '../control/lifecycle';
 import { uses } from '../control/removal';
 import { type Goal } from '../control/start-order';
 import { type Startable } from '../control/start-services';
+import { applyAfterHooks } from '../hooks/pre-start';
 import { type Observer } from '../state/observer';
 import {
   hasPods,
@@ -83,7 +84,10 @@ export async function openFilesRollout(
     .filter((service) => !(flags.leavesDeployed && service.name !== flags.oneOff && hasHadItsRun(service)))
     .map((service): Startable => ({
       ...service,
-      start: service.name === flags.oneOff ? undefined : () => convergence.apply(service),
+      start:
+        service.name === flags.oneOff
+          ? undefined
+          : (observer) => applyAfterHooks({ session, content, convergence, stamp }, service, observer),
     }));
   const newClaims: string[] = [];
   return {
