@@ -116,7 +116,7 @@ async function prepareAndConfirm(session: Session, project: Project, request: Up
   const gate = new RiskGate(session, request);
   const isRelease = makesRelease(session, request);
   const reading = Promise.all([
-    isRelease ? listHistory(objects) : [],
+    isRelease ? listHistory(objects) : ([] as HistoryEntry[]),
     isRelease ? readCheckout(project.directory) : undefined,
   ]);
   const readState = async ({ existing, pods, releases }: Draft | PreparedUp): Promise<ProjectState> => {
