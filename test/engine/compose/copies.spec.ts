@@ -138,7 +138,8 @@ describe('three worktrees of one project, without root', () => {
     await cluster.nestor('start');
     await expectPages({
       [main]: 'main: first,in branches',
-      [fix]: 'fix: first,in branches-fix',
+      // The container keeps the file that watch has synced.
+      [fix]: 'saved: first,in branches-fix',
       [feature]: 'feature: first,in branches-feature',
     });
   });
