@@ -16,6 +16,20 @@ export {
   whySuperseded,
   withFormerClaim,
 } from './src/local-records';
+export {
+  type ClaimSnapshotRequest,
+  isKeptSnapshot,
+  type LocalSnapshot,
+  localSnapshots,
+  type LocalSnapshots,
+  type NodeSnapshotRequest,
+  pauseMutexOf,
+  readClaimRequest,
+  readNodeRequests,
+  reportedSnapshots,
+  type SnapshotOptions,
+  type SnapshotResult,
+} from './src/local-snapshots';
 export { findVolume, hasOtherVolumeMode, isReachableFrom, isVolumeOf, mismatch } from './src/match-volume';
 export { csiDriverOf } from './src/migrated-plugins';
 export { areBound, boundVolumeOf, reservationAnnotation, reservationIn } from './src/ownership';

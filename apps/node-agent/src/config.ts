@@ -93,6 +93,8 @@ export interface NodeAgentConfig {
   readonly imageGarbage?: Partial<GarbagePolicy>;
   /** Whether pods with the pull policy Always use an image that was built or loaded here. Default false. */
   readonly prefersLocalImages?: boolean;
+  /** Whether it takes snapshots of local volumes, which needs root. Default false. */
+  readonly takesVolumeSnapshots?: boolean;
   /** The gateways that serve uploaded images, with the node's current credentials. Only in a cluster of servers. */
   readonly gateways?: () => readonly ServerAccess[];
   /** Thresholds of node-pressure eviction. Absent, and for simulated pods: there is none. */

@@ -28,6 +28,7 @@ import { NodeServer } from './server/server';
 import { RUNTIME } from './tokens';
 import { CsiDrivers } from './volumes/csi/drivers';
 import { DeletedVolumes } from './volumes/deleted-volumes';
+import { LocalVolumeSnapshots } from './volumes/snapshots/local-snapshots';
 
 export interface RunningNodeAgent extends RunningComponent {
   /** Port that serves logs and exec; 0 if there is no server. */
@@ -67,6 +68,7 @@ export class NodeAgent {
     server: NodeServer,
     watcher: NodeWatcher,
     deletedVolumes: DeletedVolumes,
+    snapshots: LocalVolumeSnapshots,
   ) {
     this.stages = [
       [{ onModuleDestroy: () => runtime.close() }],
@@ -75,7 +77,7 @@ export class NodeAgent {
       [images, usage, logs, shipper],
       // A pod worker may wait for a CSI driver, and an evictor for a pod worker.
       [drivers, storageEvictor, pressureEvictor, manager],
-      [server, watcher, deletedVolumes],
+      [server, watcher, deletedVolumes, snapshots],
     ];
   }
 

@@ -140,6 +140,7 @@ function sharedConfig(
     clusterDomain: settings.CLUSTER_DOMAIN,
     usesHostFilesystem: hasRealPods,
     reachesPods: hasRealPods,
+    takesVolumeSnapshots: hasRealPods && role !== undefined,
     ...nodeConfigOf(settings, hasRealPods ? role : undefined),
     leaseDurationSeconds,
     sendsBusHeartbeats: isWorker && (leaseDurationSeconds ?? 40) < 40,

@@ -6,6 +6,7 @@ import { ExpandReconciler } from './expand.reconciler';
 import { DefaultClassReconciler } from './local-path/default-class.reconciler';
 import { LocalVolumes } from './local-path/local-volumes';
 import { NodeRecordsReconciler } from './local-path/node-records.reconciler';
+import { SnapshotRequestReconciler } from './local-path/snapshot-request.reconciler';
 import { CloneSources } from './replicated/clone-sources';
 import { VolumePlacer } from './replicated/placer';
 import { ReplicatedProvisioner } from './replicated/provisioner';
@@ -32,6 +33,7 @@ import { VolumeReconciler } from './volume.reconciler';
     ReservationReconciler,
     DefaultClassReconciler,
     NodeRecordsReconciler,
+    SnapshotRequestReconciler,
     EphemeralVolumeReconciler,
     ExpandReconciler,
     AttachmentReconciler,

@@ -163,6 +163,7 @@ describe('PressureEvictor', () => {
       pods,
       stub({ makeRoom: () => Promise.resolve() }),
       stub(claims),
+      { makeRoom: () => Promise.resolve() },
     );
     evictor.onApplicationBootstrap();
     await clock.advance(60_000);

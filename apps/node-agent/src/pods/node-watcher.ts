@@ -10,8 +10,9 @@ import { findPodCidrConflict } from '../node/pod-cidrs';
 import { CONFIG } from '../tokens';
 import { CsiDrivers } from '../volumes/csi/drivers';
 import { DeletedVolumes } from '../volumes/deleted-volumes';
+import { LocalVolumeSnapshots } from '../volumes/snapshots/local-snapshots';
 
-/** Reacts to what others write to the Node: its podCIDR, attached volumes, and volumes to remove. */
+/** Reacts to what others write to the Node: its podCIDR, attached volumes, and requests about local volumes. */
 @Injectable()
 export class NodeWatcher implements OnModuleInit, OnModuleDestroy {
   private attached = '[]';
@@ -26,6 +27,7 @@ export class NodeWatcher implements OnModuleInit, OnModuleDestroy {
     private readonly addresses: PodAddressPool,
     private readonly pods: NodePods,
     private readonly deletedVolumes: DeletedVolumes,
+    private readonly snapshots: LocalVolumeSnapshots,
     private readonly drivers: CsiDrivers,
   ) {}
 
@@ -43,6 +45,7 @@ export class NodeWatcher implements OnModuleInit, OnModuleDestroy {
   private follow(node: DeepReadonly<Node>): void {
     const { status } = node;
     this.deletedVolumes.follow(node);
+    this.snapshots.follow(node);
     this.drivers.follow(node);
     const attached = JSON.stringify(status?.volumesAttached ?? []);
     if (attached !== this.attached) this.pods.wakeWaiting();

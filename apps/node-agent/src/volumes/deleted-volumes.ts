@@ -18,17 +18,14 @@ import {
 } from '#volumes';
 import { type NodeConfig } from '../config';
 import { LocalNode } from '../node/local-node';
-import { resolveAmount } from '../node/thresholds';
 import { volumesFolder } from '../node/volumes-directory';
 import { CLIENT, CLOCK, CONFIG, LOGGER } from '../tokens';
+import { isDiskShort, retainedHeadroom } from './disk-headroom';
 import { isVolumeName, namesIn, readRecord, readRecords, recordsFolder, updateRecord } from './local-volumes';
 import { removeTree } from './mounts';
 
 const periodMs = 10_000;
 const deletedFolder = 'deleted-volumes';
-/** Retained data yields when less than this multiple of an eviction threshold is free. */
-const headroom = 2;
-const minFreeBytes = { percent: 10, quantity: 2 ** 29 };
 
 /**
  * Retains and removes the directories of deleted volumes, as annotations of the Node request. It reports the records of all local volumes
@@ -182,7 +179,8 @@ export class DeletedVolumes implements OnModuleDestroy {
     this.hasRetained = retained.length > 0;
     for (const [name, record] of retained) {
       const directory = await this.locate(name);
-      if (directory !== undefined && (await this.isShort(directory))) await this.yieldVolume(name, record);
+      if (directory !== undefined && (await isDiskShort(this.config, directory, retainedHeadroom)))
+        await this.yieldVolume(name, record);
     }
   }
 
@@ -191,15 +189,6 @@ export class DeletedVolumes implements OnModuleDestroy {
     this.logger.warn({ volume: name }, text);
     this.events.event('Warning', 'DeletedVolumeDiscarded', text);
     await this.remove(name);
-  }
-
-  private async isShort(directory: string): Promise<boolean> {
-    const { bavail, blocks, bsize, ffree, files } = await fs.statfs(directory);
-    const always = { signal: 'nodefs.available', amount: minFreeBytes };
-    return [always, ...(this.config.eviction?.thresholds ?? [])].some(({ signal, amount }) => {
-      if (signal.endsWith('fs.inodesFree')) return ffree < headroom * resolveAmount(amount, files);
-      return signal.endsWith('fs.available') && bavail * bsize < headroom * resolveAmount(amount, blocks * bsize);
-    });
   }
 
   /** The records of the volumes that have data, as JSON. Deleted volumes come last, so that they never displace a live one. */

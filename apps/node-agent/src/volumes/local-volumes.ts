@@ -2,7 +2,14 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { exists, ignoreCodes, readPrivateFile, writeFileAtomically } from '#host';
 import { Semaphore } from '#machinery';
-import { type ClaimIdentity, type LocalRecord, missingVolumeMark, supersededMark, whySuperseded } from '#volumes';
+import {
+  type ClaimIdentity,
+  type LocalRecord,
+  type LocalSnapshot,
+  missingVolumeMark,
+  supersededMark,
+  whySuperseded,
+} from '#volumes';
 import { volumesFolder } from '../node/volumes-directory';
 import { openToAll } from './fs-group';
 
@@ -14,6 +21,13 @@ export interface UsedVolume extends LocalRecord {
   readonly path?: string;
   /** Where the data is. Relative to the node's directory if it is inside, so that it may move with the data directory. */
   readonly location?: string;
+  /** No pod may mount the volume, because it is being returned to a snapshot. */
+  readonly rollback?: {
+    /** In milliseconds. The rollback is called off then, unless it has `kept`. */
+    readonly heldUntil: number;
+    /** The snapshot that the volume's present state becomes. Set when the folders begin to move. */
+    readonly kept?: LocalSnapshot;
+  };
 }
 
 /** Pod workers and the requests of the controller change the same records. */
@@ -34,6 +48,7 @@ export async function locateLocalVolume(
   if (superseded !== undefined)
     throw new Error(`the claim ${claim.name} ${supersededMark}: ${superseded}; see nestor status`);
   const record = await readRecord(nodeDirectory, volume.name);
+  if (record?.rollback !== undefined) throw new Error(`the claim ${claim.name} is being returned to a snapshot`);
   const recorded = record?.path === volume.path ? record.location : undefined;
   const directory = path.resolve(nodeDirectory, recorded ?? ((await exists(volume.path)) ? volume.path : own));
   if (!(await exists(directory))) {

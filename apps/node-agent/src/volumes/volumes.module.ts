@@ -15,6 +15,7 @@ import { CsiVolumes } from './csi/csi-volumes';
 import { CsiDrivers } from './csi/drivers';
 import { DeletedVolumes } from './deleted-volumes';
 import { MemoryBacking } from './memory-backing';
+import { LocalVolumeSnapshots } from './snapshots/local-snapshots';
 import { VolumeManager } from './volume-manager';
 
 /** Undefined on simulated nodes. */
@@ -44,12 +45,13 @@ function createVolumeManager(
     CsiDrivers,
     CsiVolumes,
     DeletedVolumes,
+    LocalVolumeSnapshots,
     {
       provide: VolumeManager,
       useFactory: createVolumeManager,
       inject: [CONFIG, CLIENT, RUNTIME, CLOCK, LOGGER, RECORDER, KubeletMetrics, LocalNode, ObjectReader, CsiVolumes],
     },
   ],
-  exports: [CsiDrivers, DeletedVolumes, VolumeManager],
+  exports: [CsiDrivers, DeletedVolumes, LocalVolumeSnapshots, VolumeManager],
 })
 export class VolumesModule {}

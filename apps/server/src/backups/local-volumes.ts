@@ -1,8 +1,10 @@
 import { type DataDirectory } from '#cluster';
 import { exists } from '#host';
 import { errorMessage } from '#machinery';
+import { withHostMutex } from '#process';
 import { type CopyRequest, type SourceVolume, type VolumesRequest } from '#servers-api/operations';
 import { findLocalVolumes, type Manifest, whileWritersPause } from '#snapshot';
+import { pauseMutexOf } from '#volumes';
 import { BackupSnapshots } from '../volumes/pool/backup-snapshots';
 
 /** A node on this machine. `cluster` is the name in the labels of its containers. */
@@ -80,7 +82,9 @@ export class LocalVolumes {
     try {
       // A single snapshot is atomic. Several volumes are from one moment only if their pod pauses.
       await this.snapshots.withPauseLock(names.length > 1 ? inPool : [], (mounted) =>
-        whileWritersPause(this.directory, { ...this.identity, volumes: [...onDisk, ...mounted] }, notPaused, capture),
+        withPauseMutexes(onDisk.map(({ name }) => name).sort(), () =>
+          whileWritersPause(this.directory, { ...this.identity, volumes: [...onDisk, ...mounted] }, notPaused, capture),
+        ),
       );
     } catch (error) {
       if (hasBegun) throw error;
@@ -93,4 +97,9 @@ export class LocalVolumes {
   async clearSnapshots(): Promise<void> {
     if (this.inPool.length > 0) await this.snapshots.clear();
   }
+}
+
+/** The node agent does not pause the containers of these volumes meanwhile. It takes the mutexes in sorted order too. */
+function withPauseMutexes([first, ...others]: readonly string[], work: () => Promise<void>): Promise<void> {
+  return first === undefined ? work() : withHostMutex(pauseMutexOf(first), () => withPauseMutexes(others, work));
 }

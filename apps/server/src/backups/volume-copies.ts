@@ -3,19 +3,19 @@ import { mkdir, readdir, stat, statfs, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type DataDirectory } from '#cluster';
 import {
+  copyChanges,
   findProgram,
   ignoreMissing,
+  markBeforeFlush,
   measureDirectory,
   readOptional,
   removeDirectory,
   syncFileSystem,
-  tryProgram,
   writeFileAtomically,
 } from '#host';
-import { pollUntil, scaleTimeout, systemClock, terminalText, UserError } from '#machinery';
+import { pollUntil, scaleTimeout, systemClock, UserError } from '#machinery';
 import { holdHostMutex } from '#process';
 import { type LocalVolume } from '#snapshot';
-import { withFolderView } from './folder-view';
 
 /** A backup's own files leave this share of the disk free. The node agent evicts pods when less than a tenth is. */
 export const MIN_FREE_SHARE = 0.15;
@@ -25,12 +25,6 @@ const KEEP_FREE_SHARE = 0.25;
 const MAX_UNUSED_MS = 8 * 86_400_000;
 /** The processes of a backup that was killed need some seconds to notice that, and to run their post hooks. */
 const EARLIER_BACKUP_MS = scaleTimeout(90_000);
-/** File systems take their times from a coarse clock. */
-const CLOCK_SLACK_MS = 1_000;
-
-const RSYNC = 'rsync --archive --hard-links --acls --xattrs --sparse --numeric-ids --no-devices --quiet'.split(' ');
-const RSYNC_SOME_FAILED = 23;
-const RSYNC_SOME_VANISHED = 24;
 
 /** The copies of a machine's volumes, and the files that a server saves for the whole cluster. Different processes write them. */
 export const cacheParts = ['volumes', 'cluster'] as const;
@@ -71,13 +65,7 @@ export async function trimBackupCache(folder: string): Promise<void> {
   if (mutex !== undefined) await removeDirectory(folder).finally(() => mutex.release());
 }
 
-/**
- * Copies of local volumes, which stay between backups. Pods then pause only while their latest changes are copied.
- *
- * rsync compares sizes and modification times. That misses programs that set the time back, and writes to a memory-mapped page that is dirty
- * already. So each copy has a mark: a time after which all pages were flushed. Every file that has changed since has a later ctime, and is
- * copied whatever rsync thinks of it.
- */
+/** Copies of local volumes, which stay between backups. Pods then pause only while their latest changes are copied. */
 export class LocalVolumeCopies {
   private readonly folder: string;
 
@@ -116,7 +104,7 @@ export class LocalVolumeCopies {
 
   /** Copies a volume that is in use, so that `complete` has little left to do. */
   async prepare(volume: LocalVolume): Promise<void> {
-    const mark = String(systemClock.now() - CLOCK_SLACK_MS);
+    const mark = String(markBeforeFlush(systemClock.now()));
     const file = this.markFile(volume.name);
     if (!existsSync(file)) {
       await this.discard(volume.name);
@@ -143,31 +131,12 @@ export class LocalVolumeCopies {
 
   /** @returns why the copy lacks some files, if it does */
   private async copyChanges({ name, directory }: LocalVolume): Promise<string | undefined> {
-    const since = `@${Number(await readOptional(this.markFile(name))) / 1000}`;
-    const changedFiles = join(this.folder, name, 'changed');
-    const paths = ['volume/', `${this.directoryOf(name)}/`];
-    const flaws: string[] = [];
-    await withFolderView(join(this.cache, 'copying'), new Map([['volume', directory]]), async ({ launcher, cwd }) => {
-      const run = async (command: readonly string[], someFailed: number): Promise<void> => {
-        const [program = '', ...args] = [...launcher, ...command];
-        const { code, stderr } = await tryProgram(program, args, { cwd, signal: this.signal });
-        const reason = terminalText(stderr.trim().split('\n')[0]!.slice(0, 300));
-        if (code === someFailed) flaws.push(reason);
-        else if (code !== 0 && code !== RSYNC_SOME_VANISHED) {
-          await this.discard(name);
-          throw new UserError(reason || `${command[0]} has failed with the code ${code}`);
-        }
-      };
-      const isChanged = ['-ignore_readdir_race', '-type', 'f', '-newerct', since];
-      await run(['find', 'volume', ...isChanged, '-fprintf', changedFiles, '%P\\0'], 1);
-      if ((await stat(changedFiles)).size > 0) {
-        const listed = ['--from0', `--files-from=${changedFiles}`, '--ignore-missing-args'];
-        await run([...RSYNC, ...listed, '--ignore-times', '--force', ...paths], RSYNC_SOME_FAILED);
-      }
-      // The window of -1 compares nanoseconds.
-      await run([...RSYNC, '--delete', '--modify-window=-1', ...paths], RSYNC_SOME_FAILED);
+    const mark = Number(await readOptional(this.markFile(name)));
+    const paths = { source: directory, target: this.directoryOf(name), scratch: join(this.cache, 'copying') };
+    return copyChanges({ ...paths, mark, signal: this.signal }).catch(async (error: unknown) => {
+      if (error instanceof UserError) await this.discard(name);
+      throw error;
     });
-    return flaws[0];
   }
 
   private directoryOf(volume: string): string {

@@ -40,7 +40,7 @@ function readRecord(path: string): { claim?: { name?: string }; deletedAt?: stri
 export function storedVolumes(nodes: string): string[] {
   return pathsIn(nodes)
     .flatMap((node) => pathsIn(join(node, dataFolder)))
-    .filter((path) => !['lost+found', 'incoming.tmp'].includes(basename(path)));
+    .filter((path) => !['lost+found', 'incoming.tmp', '.snapshots'].includes(basename(path)));
 }
 
 /** Whether no node agent has used the folder since it was created, or since a removal that kept the volumes. */

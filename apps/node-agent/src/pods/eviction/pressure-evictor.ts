@@ -11,6 +11,7 @@ import { signals } from '../../node/thresholds';
 import { isCriticalPod, podText } from '../../pod-model/pod-containers';
 import { CLOCK, CONFIG, LOGGER, RUNTIME } from '../../tokens';
 import { DeletedVolumes } from '../../volumes/deleted-volumes';
+import { LocalVolumeSnapshots } from '../../volumes/snapshots/local-snapshots';
 import { ClaimEvictor } from './claim-evictor';
 import { immediateGraceSeconds, PodEvictor } from './pod-evictor';
 import { evictionMessage, rankForEviction, worthEvicting } from './ranking';
@@ -45,6 +46,7 @@ export class PressureEvictor implements OnApplicationBootstrap, OnModuleDestroy 
     private readonly evictor: PodEvictor,
     private readonly deletedVolumes: DeletedVolumes,
     private readonly claims: ClaimEvictor,
+    @Inject(LocalVolumeSnapshots) private readonly snapshots: Pick<LocalVolumeSnapshots, 'makeRoom'>,
   ) {}
 
   onApplicationBootstrap(): void {
@@ -75,6 +77,7 @@ export class PressureEvictor implements OnApplicationBootstrap, OnModuleDestroy 
   /** @returns whether a pod was evicted, so that the next check is due at once */
   private async relieve(): Promise<boolean> {
     // Before the check, because DiskPressure stays for minutes once it is seen.
+    await this.atMost(periodMs, this.snapshots.makeRoom());
     await this.atMost(periodMs, this.deletedVolumes.makeRoom());
     let shortage = await this.check();
     if (shortage === undefined) return false;

@@ -1,9 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type Readable, type Writable } from 'node:stream';
-import { adviseInstall, findProgram, readOptionalSync } from '#host';
+import { adviseInstall, findProgram, type FolderView, readOptionalSync } from '#host';
 import { isObject, scaleTimeout, terminalText, tryParseJson, UserError } from '#machinery';
-import { type FolderView } from '../folder-view';
 import { type ResticConnection } from './connection';
 import { watchReserve } from './reserve';
 

@@ -1,9 +1,8 @@
 import { join } from 'node:path';
-import { measureDirectory } from '#host';
+import { measureDirectory, withFolderView } from '#host';
 import { endOfArchive } from '#images/tar';
 import { errorMessage, formatBytes, isObject, terminalText, tryParseJson } from '#machinery';
 import { type BackupManifest, type LocalVolume } from '#snapshot';
-import { withFolderView } from '../folder-view';
 import { type LocalVolumes } from '../local-volumes';
 import { type StoredVolume, volumeTree } from '../read-backup';
 import { findSpecialFiles, MAX_HOLE_BYTES, type SpecialFileScan } from '../special-files';

@@ -1,6 +1,6 @@
 import { mkdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { measureDirectory } from '#host';
+import { measureDirectory, withFolderView } from '#host';
 import { errorMessage, systemClock, UserError } from '#machinery';
 import { backupProblems, type BackupSummary } from '#servers-api';
 import { readArchive } from '#snapshot';
@@ -8,7 +8,6 @@ import { type LocalServer } from '../../machine/local-server';
 import { isBackupOf } from '../backup-catalog';
 import { type RepositoryState } from '../backup-state';
 import { DirectoryLocation } from '../directory-location';
-import { withFolderView } from '../folder-view';
 import { findExpired, type RetentionPolicy } from '../retention';
 import { withBackup } from '../open-backup';
 import { inspectBackup } from '../stage-backup';

@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { removeDirectory } from '#host';
+import { removeDirectory } from './directory-trees';
 
 /** Folders of this machine, by their relative path in the view. */
 export type ViewContents = ReadonlyMap<string, string>;
