@@ -65,7 +65,7 @@ export async function printSnapshots(claim: string, options: AdministratorOption
   if (options.output === 'json') return printJson(all);
   if (all.length === 0)
     return console.log(
-      `${claim} has no snapshots. Each hour's last state becomes one when that hour is over, and nestor volume snapshot takes one now.`,
+      `${claim} has no snapshots. A Compose release takes one before it changes the data. A replicated volume also gets one each hour, and with nestor volume snapshot.`,
     );
   const rows = all.map(({ name, time, kind, nodes }) => [name, time, kind, nodes.join(', ')]);
   console.log(alignColumns([['SNAPSHOT', 'TIME', 'KIND', 'SERVERS'], ...rows]));

@@ -8,6 +8,7 @@ import {
 } from '#servers-api';
 import { type DisksReport } from '#servers-api/operations';
 import { freeBytesIn, storageBytes } from '#volumes/replicated';
+import { describeLocalSnapshots } from '../../volumes/objects/local-snapshots';
 import { summarizeVolume, surroundingsIn } from '../../volumes/summary';
 import { type Observations } from '../health/observations';
 import { listSnapshots } from '../../volumes/commands/claim-snapshots';
@@ -80,7 +81,8 @@ export function describeVolumes(
     const primary = nodes.find((node) => Object.hasOwn(facts.localRecords[node]!, volume));
     if (primary === undefined) return [];
     const usage = { bytes: storageBytes(size), usedBytes: reports.get(primary)?.volumeBytes?.[volume] };
-    const copies = { primary, isPrimaryReady: surroundings.isReady(primary), standbys: [], snapshots: [] };
+    const snapshots = describeLocalSnapshots(primary, facts.localSnapshots?.[primary]?.[volume]);
+    const copies = { primary, isPrimaryReady: surroundings.isReady(primary), standbys: [], snapshots };
     const problem = whyBlocked(claim, facts) ?? diskUsage?.message;
     return [{ claim: name, volume, kind: 'local', ...usage, ...copies, problem }];
   });

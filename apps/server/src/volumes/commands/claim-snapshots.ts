@@ -16,13 +16,16 @@ import { type Dialog } from '#terminal';
 import { parseSnapshot, replicated, type ReplicatedVolume, snapshotCopies, whyNoSnapshot } from '#volumes/replicated';
 import { parseClaim, validName } from '../objects/claim-name';
 import { findClaim, findVolume, patchAsPlanned, readClaim, waitUntil } from '../objects/claims';
+import { describeLocalSnapshots } from '../objects/local-snapshots';
 import { findCopies, planDeleteSnapshot } from './delete-snapshot/plan';
+import { collectLocalClaim } from './local/collect';
+import { LocalClaimSnapshots } from './local/local-claims';
 import { findSnapshot } from './rollback/plan';
 import { collectGroup, readVolume } from './volume-move';
 
 const WAIT_MS = 60_000;
 
-/** The snapshots of replicated volumes. A claim is given as `namespace/name`, or as a name in `default`. */
+/** The snapshots of volumes. `take` and `restore` need a replicated one. A claim is given as `namespace/name`, or as a name in `default`. */
 export class ClaimSnapshots {
   constructor(
     private readonly dialog: Dialog,
@@ -66,9 +69,12 @@ export class ClaimSnapshots {
   }
 
   /** The oldest snapshot is the first. */
-  async list(claim: string): Promise<Snapshot[]> {
-    const volume = await asAdministrator(this.cluster, (client) => readVolume(client, parseClaim(claim, 'default')));
-    return listSnapshots(volume);
+  list(claim: string): Promise<Snapshot[]> {
+    const key = parseClaim(claim, 'default');
+    return asAdministrator(this.cluster, async (client) => {
+      const local = await collectLocalClaim(client, key);
+      return local ? describeLocalSnapshots(local.node, local.snapshots) : listSnapshots(await readVolume(client, key));
+    });
   }
 
   /** Creates a new claim from the snapshot with the name or age `wanted`. */
@@ -108,9 +114,12 @@ export class ClaimSnapshots {
 
   /** Deletes a named snapshot, or one that was kept aside. */
   delete(claim: string, name: string, flags: PlanFlags): Promise<void> {
-    return asAdministrator(this.cluster, (client) =>
-      runPlan(this.dialog, flags, {
-        collect: () => readVolume(client, parseClaim(claim, 'default')),
+    const key = parseClaim(claim, 'default');
+    return asAdministrator(this.cluster, async (client) => {
+      const local = await LocalClaimSnapshots.find(client, key);
+      if (local !== undefined) return local.delete(this.dialog, name, flags);
+      await runPlan(this.dialog, flags, {
+        collect: () => readVolume(client, key),
         plan: (volume) => planDeleteSnapshot(volume, name, systemClock.now()),
         apply: async (plan, volume) => {
           const isAsPlanned = (current: ReplicatedVolume): boolean => {
@@ -129,8 +138,8 @@ export class ClaimSnapshots {
           });
           this.dialog.say(`Deleted ${name}.`);
         },
-      }),
-    );
+      });
+    });
   }
 }
 

@@ -78,8 +78,9 @@ export class VolumeCommands extends VolumeOperations {
     return this.orReadOnServer(direct, async (servers, defaultNamespace) => {
       const { namespace, name } = parseClaim(claim, defaultNamespace);
       const { items } = await servers.list<VolumeList>('volumes', namespace);
-      const volume = items.find((one) => one.claim === `${namespace}/${name}` && one.kind === 'replicated');
-      if (volume === undefined) throw new UserError(`there is no claim ${namespace}/${name} with a replicated volume`);
+      const volume = items.find((one) => one.claim === `${namespace}/${name}`);
+      if (volume === undefined)
+        throw new UserError(`there is no claim ${namespace}/${name} with a volume that a pod has used`);
       return [...volume.snapshots];
     });
   }
@@ -99,7 +100,7 @@ export class VolumeCommands extends VolumeOperations {
       });
     } catch (error) {
       this.dialog.note(
-        `Warning: no server has confirmed these problems (${errorMessage(error)}). Check nestor status before you act on them.`,
+        `Note: no server has confirmed these problems (${errorMessage(error)}). Check nestor status before you act on them.`,
       );
       return volumes;
     }

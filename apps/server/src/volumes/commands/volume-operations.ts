@@ -22,6 +22,7 @@ import { collectAdoption } from './adopt/collect';
 import { type AdoptionRequest, planAdoption } from './adopt/plan';
 import { applyDiscard } from './discard/apply';
 import { planDiscard } from './discard/plan';
+import { LocalClaimSnapshots } from './local/local-claims';
 import { applyMigration } from './migrate/apply';
 import { collectMigration, type MigrateOptions } from './migrate/collect';
 import { planMigration } from './migrate/plan';
@@ -68,17 +69,20 @@ export class VolumeOperations {
 
   /** Returns a claim to a snapshot, and keeps its present state as another snapshot. */
   rollBack(claim: string, snapshot: string, options: PlanFlags): Promise<void> {
-    return asAdministrator(this.cluster, (client) =>
-      runPlan(this.dialog, options, {
-        collect: () => collectRollback(client, parseClaim(claim, 'default')),
+    const key = parseClaim(claim, 'default');
+    return asAdministrator(this.cluster, async (client) => {
+      const local = await LocalClaimSnapshots.find(client, key);
+      if (local !== undefined) return local.rollBack(this.dialog, snapshot, options);
+      await runPlan(this.dialog, options, {
+        collect: () => collectRollback(client, key),
         plan: (facts) => planRollback(facts, snapshot),
         apply: async (plan, facts) => {
           await applyMove(client, facts, plan);
           await waitForStandbys(client, facts);
           this.dialog.say(`${facts.volume.spec.claim} is rolled back.`);
         },
-      }),
-    );
+      });
+    });
   }
 
   /** Confirms that the writes which a failover has left behind are not needed. */

@@ -1,7 +1,7 @@
 import { type Node, type PersistentVolumeClaim, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type DeepReadonly, findCondition, formatKey, isConditionTrue, keyOf } from '#machinery';
-import { boundVolumeOf, claimIdentity, localPath, reportedRecords } from '#volumes';
+import { boundVolumeOf, claimIdentity, localPath, reportedRecords, reportedSnapshots } from '#volumes';
 import { listPools, listReplicatedVolumes } from '../objects/list-objects';
 import { type ClaimFacts } from './unclaimed-data';
 
@@ -58,6 +58,7 @@ export async function readClaimFacts(
     }),
     replicatedVolumes,
     localRecords: Object.fromEntries(nodes.map((node) => [nameOf(node), reportedRecords(node)])),
+    localSnapshots: Object.fromEntries(nodes.map((node) => [nameOf(node), reportedSnapshots(node)])),
     unknownCopies: Object.fromEntries(
       pools
         .filter((pool) => nodes.some((node) => nameOf(node) === nameOf(pool)))

@@ -1,5 +1,5 @@
 import { type UnclaimedData } from '#servers-api';
-import { type ClaimIdentity, type LocalRecords, whySuperseded } from '#volumes';
+import { type ClaimIdentity, type LocalRecords, type LocalSnapshots, whySuperseded } from '#volumes';
 import {
   migratedPrefix,
   parseSnapshot,
@@ -38,6 +38,8 @@ export interface ClaimFacts {
   readonly replicatedVolumes: readonly ReplicatedVolume[];
   /** For each Node, also one that is not ready. */
   readonly localRecords: Readonly<Record<string, LocalRecords>>;
+  /** By node. */
+  readonly localSnapshots?: Readonly<Record<string, LocalSnapshots | undefined>>;
   /** By node. */
   readonly unknownCopies: Readonly<Record<string, readonly UnknownCopy[]>>;
 }

@@ -170,7 +170,8 @@ describe('planAdoption', () => {
     ['a later namespace of that name, under another name', 3, { ...undelete, as: 'shop/old' }, 'blog'],
   ])('decides whether a person must confirm that data goes to a team in %s', (_, createdOn, request, heir) => {
     const teamNamespaces = [{ name: 'shop', team: 'blog', createdAt: day(createdOn) }];
-    expect(planAdoption(facts({ ...oneDeleted, teamNamespaces }, request))).toHaveProperty('heir', heir);
+    const risks = heir === undefined ? [] : [{ name: `give-to-team:${heir}` }];
+    expect(planAdoption(facts({ ...oneDeleted, teamNamespaces }, request))).toMatchObject({ heir, risks });
   });
 
   it('says what it keeps, and which pods it deletes', () => {

@@ -1,6 +1,6 @@
 import { someOf } from '#cluster';
 import { errorMessage, terminalText } from '#machinery';
-import { type Plan, type Refusal, refuse } from '#plans';
+import { nameRisk, type Plan, type Refusal, refuse } from '#plans';
 import { type UnclaimedData } from '#servers-api';
 import {
   adoptedSpec,
@@ -115,7 +115,13 @@ export function planAdoption(facts: AdoptionFacts): AdoptionPlan | Refusal {
   const plan = { data, claim, size, replicatedVolume, replaces, heir, steps };
   const question = heir ? `Give this data to the team ${heir}?` : replaces && 'Replace the claim?';
   const reliesOn = { steps, replacedUid: replaces?.uid, deletedAt: data.deletedAt };
-  return { kind: 'adopt', ...plan, lines: describe(plan, all, facts), reliesOn, question, asksScripts: true };
+  const inheritance = {
+    name: nameRisk('give-to-team', heir ?? ''),
+    harm: `The data may be from an earlier namespace of this name, and the team ${heir} will be able to read it`,
+    safeWay: 'To look at it first, give it a claim in another namespace, with --as',
+  };
+  const risks = heir === undefined ? [] : [inheritance];
+  return { kind: 'adopt', ...plan, lines: describe(plan, all, facts), risks, reliesOn, question, asksScripts: true };
 }
 
 function chooseData(all: readonly UnclaimedData[], facts: AdoptionFacts): UnclaimedData | Refusal {
@@ -181,7 +187,7 @@ function newObject(
 }
 
 function describe(plan: Omit<AdoptionPlan, keyof Plan>, all: readonly UnclaimedData[], facts: AdoptionFacts): string[] {
-  const { data, claim, size, replaces, heir, steps } = plan;
+  const { data, claim, size, replaces, steps } = plan;
   const pods = facts.pods.filter((pod) => pod.claim === claim && replaces !== undefined);
   const names = (isControlled: boolean): string =>
     pods.flatMap((pod) => (pod.isControlled === isControlled ? pod.name : [])).join(', ');
@@ -197,8 +203,6 @@ function describe(plan: Omit<AdoptionPlan, keyof Plan>, all: readonly UnclaimedD
     names(true) && `Deletes the pods ${names(true)}, which their controllers replace.`,
     names(false) && `Deletes the pods ${names(false)}, and creates those again that have not ended.`,
     `Creates the claim ${claim} of ${size}, with the data of the volume ${data.volume} on ${someOf(data.nodes)}.`,
-    heir &&
-      `Warning: the data may be from an earlier namespace of this name. The team ${heir} will be able to read it.`,
     later && `The volume ${later.volume} has later data of this claim.`,
     data.state !== 'deleted' && down.length > 0 && `Not ready, and may have later data: ${someOf(down)}.`,
   ]

@@ -20,9 +20,9 @@ it.each<[string, GroupFacts, object, string?]>([
   ],
   ['prefers an intact copy to a younger one', groupFacts('bc', { b: old, c: damaged }), takes('b', '11:55:00')],
   [
-    'takes the last copy although it is damaged, and warns',
+    'takes the last copy although it is damaged, which is a risk',
     groupFacts('c', { c: damaged }),
-    { move: { to: 'c' }, lines: expect.arrayContaining([expect.stringContaining('cannot be read')]) },
+    { move: { to: 'c' }, risks: [{ name: 'damaged-copy:shop/data' }] },
   ],
 ])('%s', (...[, facts, expected, to]) => {
   expect(planPromote(facts, to)).toMatchObject(expected);

@@ -1,5 +1,5 @@
 import { formatTime } from '#machinery';
-import { type Refusal, refuse } from '#plans';
+import { nameRisk, type Refusal, refuse } from '#plans';
 import { describeAge, freshestCopy, isPrimaryLost, replicated, volumeArgument } from '#volumes/replicated';
 import { type GroupFacts, identifyGroup, type MovePlan } from '../volume-move';
 
@@ -27,10 +27,12 @@ export function planPromote(facts: GroupFacts, to?: string): PromotePlan | Refus
     );
   // A copy is reported as current for two intervals after the primary's last confirmation.
   const asOf = now - (copy.ageMs || 3 * replicated.intervalMs);
-  const lines = [
-    `This continues ${claims} from the copy on ${copy.node}, and deletes its pods on ${primary}.`,
-    ...(copy.isDamaged ? [`Warning: some files of that copy cannot be read, so check the data afterwards.`] : []),
-  ];
+  const lines = [`This continues ${claims} from the copy on ${copy.node}, and deletes its pods on ${primary}.`];
+  const damage = {
+    name: nameRisk('damaged-copy', claim),
+    harm: `Some files of the copy on ${copy.node} cannot be read`,
+    safeWay: `Bring ${primary} back, or restore the claim from a backup`,
+  };
   // A copy only gets newer within a generation, so a later run loses no more than these notes say.
   const notes = [
     `The copy of ${claims} on ${copy.node} is ${describeAge(copy.ageMs)}.`,
@@ -39,5 +41,5 @@ export function planPromote(facts: GroupFacts, to?: string): PromotePlan | Refus
   ];
   const move = { to: copy.node, isForced: true, asOf: formatTime(asOf) };
   const consent = { reliesOn: identifyGroup(group), question: 'Promote this copy?', asksScripts: true };
-  return { kind: 'promote', ...consent, move, notes, asOf, lines };
+  return { kind: 'promote', ...consent, move, notes, asOf, lines, risks: copy.isDamaged ? [damage] : [] };
 }

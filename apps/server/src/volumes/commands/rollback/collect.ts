@@ -5,14 +5,14 @@ import { collectGroup } from '../volume-move';
 import { type RollbackFacts } from './plan';
 
 export async function collectRollback(client: ObjectClient, key: ObjectKey): Promise<RollbackFacts> {
-  const [facts, found] = await Promise.all([
-    collectGroup(client, key),
-    // A cluster has this resource only after its first release.
-    ignoring(client.list(releases, { namespace: key.namespace }), 'NotFound'),
-  ]);
+  const [facts, runningReleases] = await Promise.all([collectGroup(client, key), listRunningReleases(client, key)]);
+  return { ...facts, runningReleases };
+}
+
+/** The Compose releases that run in the claim's namespace, as text. */
+export async function listRunningReleases(client: ObjectClient, { namespace }: ObjectKey): Promise<string[]> {
+  // A cluster has this resource only after its first release.
+  const found = await ignoring(client.list(releases, { namespace }), 'NotFound');
   const running = found?.items.filter(({ status }) => status?.phase === 'Running') ?? [];
-  return {
-    ...facts,
-    runningReleases: running.map((one) => `${describeRelease(one)} in the project ${one.spec.project}`),
-  };
+  return running.map((one) => `${describeRelease(one)} in the project ${one.spec.project}`);
 }

@@ -5,6 +5,7 @@ const [early, late] = [snapshotOfAge(7_200), snapshotOfAge(1_800)];
 const history = { history: [early, late] };
 const named = { named: { saved: late } };
 const says = (text: string) => ({ lines: expect.arrayContaining([expect.stringContaining(text)]) });
+const risks = (name: string) => ({ risks: [{ name }] });
 const withPod = (hasController: boolean) => ({
   ...groupFacts('a', { a: named }),
   pods: [{ name: 'db-0', hasController }],
@@ -18,7 +19,12 @@ it.each<[string, RollbackFacts, string, object]>([
     { move: { to: 'a', snapshots: { data: late } } },
   ],
   ['keeps the present state', groupFacts('a', { a: named }), 'saved', says('before-rollback-2')],
-  ['warns of a release', { ...withPod(true), runningReleases: ['release 3'] }, 'saved', says('release 3 is under way')],
+  [
+    'has a running release as a risk',
+    { ...withPod(true), runningReleases: ['release 3'] },
+    'saved',
+    risks('running-release:shop/data'),
+  ],
   ['finds a snapshot by its age', groupFacts('a', { a: history }), '1h', { move: { snapshots: { data: early } } }],
   ['moves to the node with a kept snapshot', groupFacts('ab', { b: { kept: [late] } }), late, { move: { to: 'b' } }],
   ['works without the primary', groupFacts('b', { b: { kept: [late] } }), late, { move: { to: 'b', isForced: true } }],
@@ -35,10 +41,10 @@ it.each<[string, RollbackFacts, string, object]>([
     { move: { to: 'b', snapshots: { data: early, wal: late } } },
   ],
   [
-    'warns about a claim that stays',
+    'has a claim that stays as a risk',
     groupFacts('a', { a: named }, { a: {} }),
     'saved',
-    says('shop/wal, which has no snapshot'),
+    risks('mixed-state:shop/wal'),
   ],
   ['names the pods that restart', withPod(true), 'saved', says('db-0')],
   ['refuses to delete a bare pod', withPod(false), 'saved', { reason: 'bare-pod' }],

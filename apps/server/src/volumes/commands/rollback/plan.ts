@@ -1,4 +1,4 @@
-import { durationMs, formatTime, parseKey, terminalText } from '#machinery';
+import { durationMs, formatTime, parseKey } from '#machinery';
 import { type Refusal, refuse } from '#plans';
 import {
   hasIntactCopy,
@@ -10,6 +10,7 @@ import {
   volumeArgument,
 } from '#volumes/replicated';
 import { type GroupFacts, identifyGroup, type MovePlan } from '../volume-move';
+import { listRollbackRisks, refuseBarePod } from './risks';
 
 export interface RollbackFacts extends GroupFacts {
   /** The Compose releases that run in the claim's namespace, as text. */
@@ -66,11 +67,7 @@ export function planRollback(
   if (group.some(({ spec }) => spec.source !== undefined || (spec.awaitsPrimary && !isForced)))
     return refuse('busy', `${claim} is not ready yet; try again when nestor volume list shows a standby`);
   const bare = pods.find(({ hasController }) => !hasController);
-  if (bare !== undefined)
-    return refuse(
-      'bare-pod',
-      `the pod ${bare.name} uses the data, and no controller would replace it; delete it first: kubectl -n ${parseKey(claim).namespace} delete pod ${bare.name}`,
-    );
+  if (bare !== undefined) return refuseBarePod({ namespace: parseKey(claim).namespace, name: bare.name });
 
   const snapshots = Object.fromEntries(
     group.flatMap(({ metadata }, index) => (parts[index] ? [[metadata.name, parts[index].snapshot]] : [])),
@@ -86,17 +83,15 @@ export function planRollback(
       ? `Later writes are kept in a snapshot, as far as a disk still has them.`
       : `The present state is kept as the snapshot ${kept}. To bring it back: nestor volume rollback ${volumeArgument(volume)} ${kept}`,
     ...(pods.length > 0 ? [`It restarts the pods ${pods.map(({ name }) => name).join(', ')}.`] : []),
-    ...(others.length > 0
-      ? [`Warning: they also use ${claimsOf(others)}, which has no snapshot of that moment, and stays as it is.`]
-      : []),
-    ...runningReleases.map(
-      (release) =>
-        `Warning: ${terminalText(release)} is under way. A migration of it would go on, and lose what it has written so far.`,
-    ),
   ];
   const move = { to, snapshots, ...(isForced && { isForced }) };
   const reliesOn = { move, group: identifyGroup(group), runningReleases };
-  return { kind: 'rollback', move, lines, reliesOn, question: 'Roll back?', asksScripts: true };
+  const risks = listRollbackRisks(
+    claim,
+    others.map(({ spec }) => spec.claim),
+    runningReleases,
+  );
+  return { kind: 'rollback', move, lines, risks, reliesOn, question: 'Roll back?', asksScripts: true };
 }
 
 /**
