@@ -1,31 +1,26 @@
 // What follows a failure or a cancellation: its record, and the automatic rollback. Each step can be repeated by a new leader.
 import { labelValue, type Manifest } from '#compose';
 import { findCurrent } from '#compose/releases';
-import { errorMessage, formatKey } from '#machinery';
+import { errorMessage } from '#machinery';
 import { selectChangedJobs, type Snapshot, takeSnapshot } from '../control/snapshot';
 import { isRunningJob, stopWorkload, withdrawJob } from '../control/workload-control';
 import { afterServiceFailure, ServiceFailure } from '../state/observer';
-import { hasPods, type LiveObject, serviceOf } from '../state/project-objects';
-import {
-  gitStateOf,
-  listRecords,
-  markReturn,
-  readRecord,
-  type RecordContent,
-  type ReleaseRecord,
-} from '../state/records';
+import { hasPods, isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
+import { gitStateOf, listRecords, markReturn, readRecord, type ReleaseRecord } from '../state/records';
 import { hasStamp } from '../state/revisions';
 import { type LiveWorkload, serviceStateOf } from '../state/service-state';
 import { type ApiSession } from '../state/session';
-import { formatImages } from '../up/describe-changes';
 import { type Content } from './content';
-import { selectChangedDataOwners } from './data-owners';
+import { hasPreStart, listClaims, nameDowngradeRisk, selectChangedDataOwners, selectDataOwners } from './data-owners';
 import { type Journal } from './journal';
 import { addRecord } from './record-release';
+import { adviseAfterJobs, adviseReturn, describeKept } from './recovery-advice';
+import { findRollbackRisks } from './release-risks';
 import { RestoreRollout } from './restore-rollout';
 import { runRollout } from './rollout';
 import { withFailure } from './steps';
 import { digestWithData, type ReleaseJob, type ReleaseRecorder } from './release-job';
+import { UpgradedData } from './upgraded-data';
 
 /** A short `--wait-timeout` is meant for the new version, and must not cut off the automatic rollback. */
 const LEAST_RETURN_MS = 600_000;
@@ -35,8 +30,10 @@ export class ReleaseRecovery {
   private readonly journal: Journal;
   /** Undefined if it could not be read. */
   private readonly content: Content | undefined;
-  /** False once it is known that the release has started no Job. */
+  /** False once it is known that the release has started nothing that may migrate data. */
   private mayHaveMigrated = true;
+  /** The claims for which the message has already given the commands that return the data. */
+  private advisedClaims: readonly string[] = [];
 
   constructor(
     private readonly session: ApiSession,
@@ -82,9 +79,8 @@ export class ReleaseRecovery {
     let now = await takeSnapshot(objects);
     const records = await listRecords(objects);
     if (job.spec.cancel !== undefined && (await this.stopOwnJobs(now.owned))) now = await takeSnapshot(objects);
-    const stamps = [job.id, this.returnStamp];
-    this.mayHaveMigrated = now.owned.some((one) => one.kind === 'Job' && stamps.some((stamp) => hasStamp(one, stamp)));
     const target = records.findLast(({ status }) => status === 'deployed');
+    this.mayHaveMigrated = this.hasStartedMigration(now, target);
     let own = records.find(({ id }) => id === job.id);
     if (journal.status.returning === undefined) {
       const { startDigest = digestWithData(now) } = journal.status;
@@ -92,22 +88,20 @@ export class ReleaseRecovery {
       const isUnchanged =
         job.spec.replaces === true ? now.digest === records.at(-1)?.digest : digestWithData(now) === startDigest;
       if (isUnchanged && own === undefined) {
-        await journal.save({ number: null });
         const current = findCurrent(records);
         if (current !== undefined)
           return `No service has got another version, so release ${current.number} is still the current one. ${seeLogs}`;
-        const advice = target === undefined || journal.status.hasNoWayBack ? [] : await this.adviseReturn(target, now);
+        const advice = target === undefined || journal.status.hasNoWayBack ? [] : await this.adviseStaying(target, now);
         return [`No service has got another version. ${seeLogs}`, ...advice].join('\n');
       }
       own = await this.recorder.record(records, now, 'failed');
-      await journal.save({ number: own?.number ?? null });
     }
     if (target === undefined || journal.status.hasNoWayBack) return afterServiceFailure;
-    const rollback = formatRollback(target);
     if (!this.returnsByItself(journal.status.failedServices)) return this.stay(target, now);
-    let kept: readonly LiveWorkload[];
+    const upgraded = await UpgradedData.read(objects, target, now);
+    await upgraded.noteAfterFailure();
     try {
-      kept = await this.returnTo(target, now);
+      await this.returnTo(target, now, upgraded);
     } catch (error) {
       if (job.isTemporary(error)) throw error;
       const { returning } = journal.status;
@@ -115,20 +109,36 @@ export class ReleaseRecovery {
         returning: returning && withFailure(returning, error instanceof ServiceFailure ? error.services : []),
       });
       const cause = describeError(error).slice(0, MAX_FAILURE_LENGTH);
-      return `The return to release ${target.number} has failed too:\n${cause}\n\n${afterServiceFailure}\nWhen the cause is gone, run: ${rollback}`;
+      const advice = await this.adviseStaying(target, await takeSnapshot(objects));
+      return [`The return to release ${target.number} has failed too:`, cause, '', afterServiceFailure, ...advice].join(
+        '\n',
+      );
     }
+    return this.describeReturn(target, own, upgraded);
+  }
+
+  /** Records the result of the automatic rollback. */
+  private async describeReturn(
+    target: ReleaseRecord,
+    own: ReleaseRecord | undefined,
+    upgraded: UpgradedData,
+  ): Promise<string> {
+    const { objects } = this.session;
     const after = await takeSnapshot(objects);
+    const kept = await this.selectKept(upgraded);
+    const advice = kept.length === 0 ? [] : this.advise(target, after, upgraded, kept);
+    const jobs = this.describeRunningJobs(after.owned, kept);
+    // A later failure must not take this state for one that has worked.
+    if (kept.some((one) => this.isBroken(one, after)))
+      return [
+        `The other services have returned to release ${target.number}, but ${describeKept(kept)}, and is not ready.${jobs}`,
+        ...advice,
+      ].join('\n');
     const serving = kept.length === 0 ? target : await this.recordPartialReturn(target, after);
     if (own !== undefined) await markReturn(objects, own, serving, after.digest);
-    await journal.save({ returnedTo: serving.number });
-    const outcome = `Release ${serving.number} serves now.${this.describeRunningJobs(after.owned)}`;
-    if (kept.length === 0) return outcome;
-    const versions = kept.map((one) => `${serviceOf(one)} keeps ${formatImages(one)}`).join(', and ');
-    return [
-      outcome,
-      `It is release ${target.number}, except that ${versions}: an earlier version may not be able to read the data of a later one.`,
-      `If you know that it can, run: ${rollback}`,
-    ].join('\n');
+    await this.journal.save({ returnedTo: serving.number });
+    const exception = kept.length === 0 ? [] : [`It is release ${target.number}, except that ${describeKept(kept)}.`];
+    return [`Release ${serving.number} serves now.${jobs}`, ...exception, ...advice].join('\n');
   }
 
   /** Leaves the services as they are, but keeps `start` and `restart` from repeating a migration of this release. */
@@ -143,25 +153,52 @@ export class ReleaseRecovery {
     const pausing = this.selectPausingServices(this.journal.status.failedServices);
     const isPaused = this.job.spec.cancel === undefined && pausing.length > 0;
     const reason = `The release has not returned by itself, because of the failure_action of ${pausing.join(', ')}.`;
-    return [...(isPaused ? [reason] : []), afterServiceFailure, ...(await this.adviseReturn(target, now))].join('\n');
+    return [...(isPaused ? [reason] : []), afterServiceFailure, ...(await this.adviseStaying(target, now))].join('\n');
   }
 
-  /** A database that runs its new version should keep it. One that fails has usually refused the old files, and needs the rollback. */
-  private async adviseReturn(target: ReleaseRecord, now: Snapshot): Promise<string[]> {
-    const record = await readRecord(this.session.objects, target);
-    const formatNames = (services: readonly LiveWorkload[]): string => services.map(serviceOf).join(', ');
-    const upgraded = this.selectUpgradedDataOwners(now, record);
-    if (upgraded.length > 0)
-      return [
-        `The earlier image of ${formatNames(upgraded)} may not be able to read the data now. To keep the new one, undo your other changes in the files, and run: nestor compose up`,
-        `Only if the earlier image can read the data, return to the last release that worked with: ${formatRollback(target)}`,
-      ];
-    const changed = selectChangedDataOwners(now, record.manifests);
-    const caution = `First read the log of ${formatNames(changed)}: if it has begun to convert its data, the earlier image may not be able to read it.`;
-    return [
-      ...(changed.length > 0 ? [caution] : []),
-      `Return to the last release that worked with: ${formatRollback(target)}`,
-    ];
+  private async adviseStaying(target: ReleaseRecord, now: Snapshot): Promise<string[]> {
+    const upgraded = await UpgradedData.read(this.session.objects, target, now);
+    await upgraded.noteAfterFailure();
+    const kept = await this.selectKept(upgraded);
+    return [...(kept.length > 0 ? [`${describeKept(kept)}.`] : []), ...this.advise(target, now, upgraded, kept)];
+  }
+
+  private advise(
+    target: ReleaseRecord,
+    now: Snapshot,
+    upgraded: UpgradedData,
+    kept: readonly LiveWorkload[],
+  ): string[] {
+    const hasSnapshots = kept.every((one) => upgraded.hasSnapshots(one));
+    const snapshots = hasSnapshots ? kept.flatMap((one) => upgraded.listSnapshots(one)) : undefined;
+    this.advisedClaims = kept.flatMap(listClaims);
+    const changed = selectChangedDataOwners(now, upgraded.record.manifests);
+    // The earlier data needs its earlier passwords. Otherwise the user decides about those when the rollback asks.
+    const risks =
+      kept.length > 0 && hasSnapshots
+        ? findRollbackRisks(upgraded.record, now).map(({ name }) => name)
+        : changed.map((one) => nameDowngradeRisk(serviceOf(one) ?? ''));
+    const unstarted = changed.filter((one) => !upgraded.started.map(serviceOf).includes(serviceOf(one)));
+    return adviseReturn({ namespace: this.session.objects.namespace, target, kept, unstarted, snapshots, risks });
+  }
+
+  /** A database that has refused an older image gets its later one back, because that can read the data whatever the older one has done. */
+  private async selectKept(upgraded: UpgradedData): Promise<LiveWorkload[]> {
+    const { failedServices = [] } = this.journal.status;
+    const kept: LiveWorkload[] = [];
+    for (const owner of upgraded.started) {
+      const hasFailed = failedServices.includes(serviceOf(owner) ?? '');
+      if (!hasFailed || !(await upgraded.isOlderImage(owner, await listRecords(this.session.objects))))
+        kept.push(owner);
+    }
+    return kept;
+  }
+
+  private isBroken(owner: LiveWorkload, { pods }: Snapshot): boolean {
+    const observation = { pods, warnings: [], now: this.session.objects.clock.now(), patienceMs: 0 };
+    const { phase, failure } = serviceStateOf(owner, observation);
+    const hasFailed = this.journal.status.failedServices?.includes(serviceOf(owner) ?? '') === true;
+    return hasFailed || failure !== undefined || phase === 'pending';
   }
 
   /** What runs is no earlier release, so it gets a record of its own. Later failures then return to this one. */
@@ -208,40 +245,52 @@ export class ReleaseRecovery {
     return kept.filter((name) => failedServices.includes(name) || started.includes(name));
   }
 
-  /**
-   * No migration runs in the automatic rollback, because each has had its turn, and an old one may harm newer data.
-   * @returns the services that keep their new version
-   */
-  private async returnTo(target: ReleaseRecord, now: Snapshot): Promise<LiveWorkload[]> {
+  /** No migration runs in the automatic rollback, because each has had its turn, and an old one may harm newer data. */
+  private async returnTo(target: ReleaseRecord, now: Snapshot, upgraded: UpgradedData): Promise<void> {
     const { session, journal, job } = this;
-    const { returning: progress, rollout: failed, workers = [] } = journal.status;
-    const record = await readRecord(session.objects, target);
-    job.checkRecord?.(record);
-    const own = failed?.steps.flatMap(({ service }) => (service === undefined ? [] : labelValue(service))) ?? [];
-    const all = [...record.manifests, ...now.manifests].flatMap((one) => serviceOf(one) ?? []);
-    // The release that this one has replaced may have changed any service.
-    const touched = job.spec.replaces === true ? all : own;
-    const kept = this.selectUpgradedDataOwners(now, record).filter((one) => touched.includes(serviceOf(one) ?? ''));
-    const only = touched.filter((name) => !kept.some((one) => serviceOf(one) === name));
-    const manifests = withUntouchedServices(record.manifests, now, only);
-    const options = { jobs: workers, only, stamp: this.returnStamp, replaced: progress?.replaced };
-    const rollout = new RestoreRollout(session, { ...record, manifests }, now, options);
-    await rollout.checkContent(`release ${target.number}`);
+    const { returning: progress } = journal.status;
+    job.checkRecord?.(upgraded.record);
+    const check = await this.openReturn(now, upgraded);
+    await check.checkContent(`release ${target.number}`);
+    await upgraded.haltUnstarted();
+    const rollout = await this.openReturn(now, upgraded);
     if (progress === undefined) session.reporter.say(`Returning to release ${target.number}`);
     const waitMs = Math.max(LEAST_RETURN_MS, (this.content?.flags.waitTimeout ?? 0) * 1000);
     await runRollout(session, rollout, { progress, waitMs, save: (returning) => journal.save({ returning }) });
-    return kept;
   }
 
-  /** The databases whose new version runs on their data. One that has failed returns, because it has usually refused the old files. */
-  private selectUpgradedDataOwners(now: Snapshot, { manifests }: RecordContent): LiveWorkload[] {
-    if (this.content?.type === 'restore') return [];
-    const { failedServices = [] } = this.journal.status;
-    const observation = { pods: now.pods, warnings: [], now: this.session.objects.clock.now(), patienceMs: 0 };
-    return selectChangedDataOwners(now, manifests).filter((one) => {
-      const { hasStarted, failure } = serviceStateOf(one, observation);
-      return hasStarted && failure === undefined && !failedServices.includes(serviceOf(one) ?? '');
-    });
+  private async openReturn(now: Snapshot, upgraded: UpgradedData): Promise<RestoreRollout> {
+    const { record } = upgraded;
+    const { returning, rollout: failed, workers = [] } = this.journal.status;
+    const own = failed?.steps.flatMap(({ service }) => (service === undefined ? [] : labelValue(service))) ?? [];
+    const all = [...record.manifests, ...now.manifests].flatMap((one) => serviceOf(one) ?? []);
+    const kept = await this.selectKept(upgraded);
+    // A renamed owner must not get its predecessor back beside it.
+    const keptNames = [...kept, ...kept.map((one) => upgraded.findRecorded(one))].map(serviceOf);
+    // The release that this one has replaced may have changed any service.
+    const touched = (this.job.spec.replaces === true ? all : own).filter((name) => !keptNames.includes(name));
+    const recorded = record.manifests.filter((one) => !keptNames.includes(serviceOf(one)));
+    const manifests = withUntouchedServices(recorded, now, touched);
+    // An unchanged service may be unhealthy for as long as its database is, so the rollback does not wait for it then.
+    const only = kept.some((one) => this.isBroken(one, now)) ? [] : touched;
+    const options = { jobs: workers, only, stamp: this.returnStamp, replaced: returning?.replaced };
+    return new RestoreRollout(this.session, { ...record, manifests }, now, options);
+  }
+
+  /** Jobs and the hooks of `pre_start` migrate, and so may a service on its own volume. With a target, `advise` covers the data owners. */
+  private hasStartedMigration(now: Snapshot, target: ReleaseRecord | undefined): boolean {
+    const { snapshots = [], rollout } = this.journal.status;
+    const planned = this.content?.type === 'files' ? this.content.services : [];
+    // A hook runs before its service's workload is written.
+    const hasReachedServices = rollout?.steps.some(({ action, state }) => action === 'write' && state === 'Done');
+    if (hasReachedServices === true && planned.some(({ workload }) => hasPreStart(workload))) return true;
+    const owners = target === undefined ? [] : selectDataOwners(now).map(serviceOf);
+    const mayMigrate = (one: LiveWorkload): boolean => {
+      if (one.kind === 'Job' || hasPreStart(one)) return true;
+      return !owners.includes(serviceOf(one)) && snapshots.some(({ claim }) => listClaims(one).includes(claim));
+    };
+    const isOwn = (one: LiveObject): boolean => hasStamp(one, this.job.id) || hasStamp(one, this.returnStamp);
+    return now.owned.some((one) => isWorkload(one) && isOwn(one) && mayMigrate(one));
   }
 
   private selectRunningJobs(owned: readonly LiveObject[]): LiveObject[] {
@@ -259,20 +308,16 @@ export class ReleaseRecovery {
   }
 
   /** A timeout does not end a migration, which may only be slow. */
-  private describeRunningJobs(owned: readonly LiveObject[]): string {
-    const names = this.selectRunningJobs(owned).map(serviceOf).join(' ');
+  private describeRunningJobs(owned: readonly LiveObject[], kept: readonly LiveWorkload[]): string {
+    const running = this.selectRunningJobs(owned).map(serviceOf);
+    const names = running.filter((name) => !kept.map(serviceOf).includes(name)).join(' ');
     return names && ` The Jobs of the failed release still run; to end them, run: nestor compose stop ${names}`;
   }
 
   private describeSnapshots(): string[] {
     const { snapshots = [] } = this.journal.status;
-    if (snapshots.length === 0 || !this.mayHaveMigrated) return [];
-    const { namespace } = this.session.objects;
-    return [
-      'The volumes keep what the Jobs have written. Only if that has harmed the data: this brings back the data from before the release, and takes all later writes out of use:',
-      ...snapshots.map(({ claim, snapshot }) => `  nestor volume rollback ${formatKey(namespace, claim)} ${snapshot}`),
-      ...(this.job.spec.replaces === true ? [afterReplacement] : []),
-    ];
+    const others = this.mayHaveMigrated ? snapshots.filter(({ claim }) => !this.advisedClaims.includes(claim)) : [];
+    return adviseAfterJobs(this.session.objects.namespace, others, this.job.spec.replaces === true);
   }
 }
 
@@ -284,13 +329,7 @@ function withUntouchedServices(recorded: readonly Manifest[], now: Snapshot, tou
   return [...recorded.filter((one) => !isUntouched(one)), ...now.manifests.filter(isUntouched)];
 }
 
-const afterReplacement =
-  'That data includes what a replaced release has written. The snapshots from before that one are in: nestor compose releases --format json';
 const seeLogs = 'See nestor compose ps --all, and nestor compose logs SERVICE.';
-
-function formatRollback({ number }: ReleaseRecord): string {
-  return `nestor compose rollback ${number} --no-jobs`;
-}
 
 function describeError(error: unknown): string {
   return error instanceof ServiceFailure ? error.report : errorMessage(error);

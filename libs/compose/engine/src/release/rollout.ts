@@ -29,7 +29,7 @@ export interface Rollout {
   readonly objects: readonly Manifest[];
   readonly services: readonly Startable[];
   /** The workloads of `services`, with the digests and versions that their pods will have. */
-  readonly planned?: readonly Manifest[];
+  readonly planned: readonly Manifest[];
   readonly goal: Goal;
   /** Called before any object is removed or written. It must be repeatable. */
   prepare?(): Promise<void>;
@@ -46,28 +46,32 @@ export interface RolloutRun {
   readonly progress?: RolloutProgress;
   readonly waitMs: number;
   readonly save?: (progress: RolloutProgress) => Promise<void>;
-  /** Called before all else, if the rollout runs a Job. */
+  /** Called before all else. Its time does not count towards `waitMs`. */
   readonly takeSnapshots?: () => Promise<void>;
 }
 
 export async function runRollout(session: ApiSession, rollout: Rollout, run: RolloutRun): Promise<void> {
   const { clock } = session.objects;
-  const runsJob = rollout.services.some(({ workload, start }) => workload.kind === 'Job' && start !== undefined);
   const services = rollout.services.map(({ name }) => name);
   let progress = run.progress ?? {
     startedAt: formatTime(clock.now()),
     replaced: rollout.replaced,
-    steps: listSteps(services, runsJob && run.takeSnapshots !== undefined),
+    steps: listSteps(services, run.takeSnapshots !== undefined),
   };
   const mark = (action: Action, state: 'Running' | 'Done', service?: string): Promise<void> | undefined => {
     progress = withState(progress, action, state, service);
     return run.save?.(progress);
   };
+  if (nextAction(progress) === 'snapshot') {
+    await mark('snapshot', 'Running');
+    await run.takeSnapshots?.();
+    progress = { ...progress, startedAt: formatTime(clock.now()) };
+    await mark('snapshot', 'Done');
+  }
   const spentMs = run.progress === undefined ? 0 : clock.now() - Date.parse(progress.startedAt);
   const observer = new Observer(session, run.waitMs, Math.min(spentMs, Math.max(0, run.waitMs - LEAST_WAIT_MS)));
   const steps = new RolloutSteps(session, rollout, observer);
-  const perform: Record<Action, () => Promise<void> | undefined> = {
-    snapshot: () => run.takeSnapshots?.(),
+  const perform: Partial<Record<Action, () => Promise<void>>> = {
     remove: () => steps.removeFirst(),
     write: () => steps.write(),
     start: () =>
@@ -82,7 +86,7 @@ export async function runRollout(session: ApiSession, rollout: Rollout, run: Rol
   let action = nextAction(progress);
   while (action !== undefined) {
     if (action !== 'start') await mark(action, 'Running');
-    await perform[action]();
+    await perform[action]?.();
     await mark(action, 'Done');
     action = action === 'start' ? 'finish' : nextAction(progress);
   }
@@ -122,10 +126,12 @@ class RolloutSteps {
     }
     for (const manifest of objects.filter((one) => toInterimRoute(one) !== undefined))
       await this.rollout.write(manifest);
-    await this.removeLast().catch((error: unknown) => {
+    await this.removeLast().catch(async (error: unknown) => {
       // The new version serves, so a former pod on a dead machine is no reason to go back.
       if (!(error instanceof UserError)) throw error;
-      this.session.reporter.note(undefined, `${error.message}; the next up removes what is left`);
+      // That pod must not keep the other former services running, or their ports open. It keeps its policies.
+      await this.session.objects.delete(this.rollout.removeLast.filter(({ kind }) => kind !== 'NetworkPolicy'));
+      this.session.reporter.note(undefined, `${error.message}; it goes when its machine responds`);
     });
     await this.rollout.verifyPorts?.(this.observer);
   }
