@@ -34,7 +34,7 @@ export function withFiles<T>(files: Files, use: (directory: string) => T): T {
   }
 }
 
-/** Warnings and errors start with file and line. */
+/** Notes and errors start with file and line. */
 function withProject<T>(
   files: Files,
   options: Options,

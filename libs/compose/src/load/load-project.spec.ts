@@ -36,14 +36,14 @@ describe('mistakes', () => {
     );
   });
 
-  it('warns at the line of the anchor from which a key comes', () => {
+  it('has a note at the line of the anchor from which a key comes', () => {
     expect(load(`x-common: &common\n  ulimits: { nofile: 1 }\n${web('<<: *common', 'user: $WHO')}`).warnings).toEqual([
       'compose.yaml:7: the variable WHO is not set, so it is empty',
       expect.stringContaining('compose.yaml:2: services.web.ulimits has no effect'),
     ]);
   });
 
-  it('warns about a command that ends at an operator of the shell', () => {
+  it('has a note about a command that ends at an operator of the shell', () => {
     const { services, warnings } = load(web('command: migrate && serve'));
     expect(services['web']?.command).toEqual(['migrate']);
     expect(warnings).toEqual([expect.stringContaining('it ends before "&"')]);

@@ -13,6 +13,7 @@ import {
 import { type DeepReadonly, jsonEquals } from '#machinery';
 import { addressKeyAnnotation, restartAnnotation, runOnceAnnotation } from '#pods';
 import { nameDomainPort } from '../control/handover';
+import { adaptHooks, withoutPreStart } from '../control/hooks';
 import {
   hasExited,
   hasExitedReplica,
@@ -178,7 +179,7 @@ export class Convergence {
     const isStarted = live.kind === 'Job' ? await this.startJob(service, live) : await startWorkload(objects, live);
     await keepOldestPods(objects, live, (workload as Deployment).spec?.replicas ?? 1);
     // With the annotations that the pods have, a new number of replicas replaces none of them.
-    const scaled = this.annotate(service, live.spec?.template.metadata?.annotations);
+    const scaled = this.annotate(service, live.spec?.template.metadata?.annotations, live.spec?.template);
     for (const container of containersOf(scaled.spec?.template)) {
       const { image, ports } =
         containersOf(live.spec?.template).find(({ name }) => name === container.name) ?? container;
@@ -229,7 +230,9 @@ export class Convergence {
 
   /** Whether new pods get the versions of uploaded images that the present ones have, unless the command has chosen others. */
   keepsVersions(service: PlannedService, live = this.findLive(service)): boolean {
-    const [before, now] = [live, service.workload].map((one) => imageNamesOf(one?.spec?.template.spec));
+    const [before, now] = [live, service.workload].map((one) =>
+      imageNamesOf(withoutPreStart(one?.spec?.template.spec)),
+    );
     return !this.takesLatestUploads() && jsonEquals(before, now);
   }
 
@@ -310,13 +313,18 @@ export class Convergence {
   }
 
   /** These annotations are no part of the workload's digest, so that the workloads of older versions count as unchanged. */
-  private annotate(service: PlannedService, ofPods?: Readonly<Record<string, string>>): PlannedService['workload'] {
+  private annotate(
+    service: PlannedService,
+    ofPods?: Readonly<Record<string, string>>,
+    kept?: DeepReadonly<PodTemplateSpec>,
+  ): PlannedService['workload'] {
     const workload = withStamp(service.workload, this.request.stamp);
     workload.metadata.annotations = { ...workload.metadata.annotations, [imagesAnnotation]: this.imagesOf(service) };
     workload.metadata.annotations[formatAnnotation] = '2';
     if (service.images !== undefined)
       workload.metadata.annotations[imageFactsAnnotation] = JSON.stringify(service.images);
     Object.assign(workload.spec?.template.metadata?.annotations ?? {}, ofPods);
+    adaptHooks(workload, kept);
     return workload;
   }
 }
