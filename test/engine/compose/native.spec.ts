@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { NestorCluster } from '../../tools/nestor';
 import { onlyInLongRun } from '../../tools/run-settings';
 import { describeDailyCommands } from './daily-commands';
+import { describeHooksAndJobs } from './hooks-and-jobs';
 import { describeShop } from './shop';
 import { describeSlowPull } from './slow-pull';
 
@@ -14,6 +15,7 @@ describe('a Compose project without an engine', () => {
 
   describeShop(cluster, (shop) => {
     describeDailyCommands(cluster);
+    describeHooksAndJobs(cluster, shop);
     onlyInLongRun(() => describeSlowPull(cluster));
 
     it('refuses a port on which another program listens', async () => {
