@@ -57,6 +57,11 @@ it('publishes all ports on the cluster of nestor up, whatever the marks say', ()
   expect(openPortsOf(convert(web('ports: ["5432:5432"]', 'x-nestor: { public: false }')))).toEqual(['5432/tcp']);
 });
 
+it("lists a container's port once, although closed ports repeat it", () => {
+  const { services } = convert(web('ports: ["81:80", "82:80", "80"]', 'x-nestor: { public: [82] }'), remote);
+  expect(services[0]?.container.ports).toEqual([{ containerPort: 80, protocol: 'TCP', hostPort: 82 }]);
+});
+
 it('gives a load balancer on servers no node ports', () => {
   const plan = convert(web('ports: ["25:25"]', 'scale: 2', 'x-nestor: { public: true }'), remote);
   expect(findBalancer(plan)?.spec?.allocateLoadBalancerNodePorts).toBe(false);

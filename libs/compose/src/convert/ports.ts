@@ -41,7 +41,12 @@ export function publicationOf(context: ServiceContext): Publication {
   const balanced = numbered.filter((port) => needsBalancing(context, port));
   const random = ports.filter((port) => !numbered.includes(port));
   const isOnHost = (port: Port): boolean => numbered.includes(port) && !balanced.includes(port);
-  const containerPorts = declared.map((port) => containerPortOf(context, port, isOnHost(port)));
+  // The API warns of a container port that is there twice.
+  const isFirstOfTarget = (port: Port): boolean =>
+    port === [...ports, ...declared].find((one) => one.target === port.target && protocolOf(one) === protocolOf(port));
+  const containerPorts = declared
+    .filter((port) => ports.includes(port) || isFirstOfTarget(port))
+    .map((port) => containerPortOf(context, port, isOnHost(port)));
   const opened = ports.map((port) => ({ containerPort: port.target, protocol: protocolOf(port) }));
   const exposed = exposedPortsOf(context).filter(
     ({ containerPort, protocol }) =>

@@ -44,13 +44,11 @@ export async function waitForResponse(
   let graceEndsAt = startedAt + GRACE_MS;
   let reachable = addresses.slice(0, MAX_VISITED_ADDRESSES);
   const visitFromHere = async (): Promise<SiteVisit | undefined> => {
-    for (const address of reachable) {
-      const visit = await network.visit(host, address);
-      // Without the certificate, it may be the page of a company's firewall.
-      if (visit.outcome !== 'unreachable' && visit.hasCertificate) return visit;
-      reachable = reachable.filter((other) => other !== address);
-    }
-    return undefined;
+    const visits = await Promise.all(reachable.map((address) => network.visit(host, address)));
+    // Without the certificate, it may be the page of a company's firewall.
+    const isOfSite = visits.map((visit) => visit.outcome !== 'unreachable' && visit.hasCertificate);
+    reachable = reachable.filter((_, index) => isOfSite[index]);
+    return visits.find((_, index) => isOfSite[index]);
   };
   const line = reporter.startProgress();
   try {

@@ -1,8 +1,10 @@
 import { resources } from '#api';
-import { type Manifest, manifestsOf } from '#compose';
+import { loadProject, type Manifest, manifestsOf } from '#compose';
 import { findUnmarkedPorts, listOpenPorts } from '#compose/ports';
 import { convert, web } from '../../../src/project.fixture';
+import { type RunOptions, withOneOff } from '../attach/one-off';
 import { Shop } from '../engine.fixture';
+import { prepareUp } from '../up/prepare-up';
 import { findNarrowedPorts, findReopenedPorts } from './port-risks';
 
 const plan = (...lines: string[]): Manifest[] =>
@@ -68,5 +70,30 @@ describe('up', () => {
     await shop.up(withMark(false));
     await shop.up(file());
     expect(await countOpen()).toBe(0);
+  });
+});
+
+describe('run on servers', () => {
+  const content = { services: { db: { image: 'db', ports: ['25:25', '5432:5432'], 'x-nestor': { public: [25] } } } };
+
+  async function listPublished(options: RunOptions): Promise<string[]> {
+    const session = new Shop().open(content, {}, (source) => ({ name: 'shop', project: loadProject(source) }));
+    const project = withOneOff(session.project!, 'db', [], { ...options, hasTerminal: false }, session.source);
+    const { plan: prepared } = await prepareUp(
+      session,
+      project,
+      { named: ['db'], oneOff: 'db', waitTimeout: 60 },
+      async () => undefined,
+    );
+    return prepared.services.flatMap(({ workload }) => listOpenPorts(workload)).map(({ port }) => port);
+  }
+
+  it('publishes only the marked ports of the service', async () => {
+    expect(await listPublished({ servicePorts: true })).toEqual(['25/tcp']);
+  });
+
+  it('publishes a port of the command line only on the loopback address', async () => {
+    expect(await listPublished({ publish: ['127.0.0.1:9229:9229'] })).toEqual([]);
+    await expect(listPublished({ publish: ['9229:9229'] })).rejects.toThrow('--publish would open 9229/tcp');
   });
 });
