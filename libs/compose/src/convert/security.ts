@@ -83,8 +83,8 @@ export function podSecurityOf(context: ServiceContext): Partial<PodSpec> {
 function sharesWithHost(context: ServiceContext, key: 'pid' | 'ipc'): true | undefined {
   const mode = context.service[key] ?? '';
   if (mode === 'host') return true;
-  if (['', 'private', 'shareable'].includes(mode)) return undefined;
-  if (mode === 'none') return void context.note(key, 'the container has a /dev/shm of its own');
+  if (mode === 'none') context.note(key, 'the container has a /dev/shm of its own');
+  if (['', 'private', 'shareable', 'none'].includes(mode)) return undefined;
   // The containers of a pod share their IPC namespace.
   const { services } = context.project;
   const other = /^service:(.*)/.exec(mode)?.[1] ?? '';
