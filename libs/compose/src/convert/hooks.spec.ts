@@ -63,7 +63,7 @@ describe('post_start and pre_stop', () => {
     const hooks = '[{ command: a, user: root }, { command: b, working_dir: /w, environment: { X: "1" } }]';
     const { metadata, spec } = podOf(web('user: "1000"', `post_start: ${hooks}`));
     expect(decodeHookSteps(spec?.containers[0]?.lifecycle?.postStart?.exec?.command ?? [])).toEqual([
-      { command: ['a'], user: 'root' },
+      { command: ['a'], user: '0' },
       { command: ['sh', '-c', 'cd "$0" && exec "$@"', '/w', 'env', 'X=1', 'b'] },
     ]);
     expect(metadata?.annotations).toMatchObject({ 'user.nestor.dev/web': '1000' });

@@ -34,7 +34,12 @@ function stepOf(hook: Hook, service: Service): HookStep {
 }
 
 function otherUserOf({ user }: Hook, service: Service): string | undefined {
-  return user && user !== service.user ? user : undefined;
+  return user && user !== service.user ? withRootAsNumber(user) : undefined;
+}
+
+/** `user[:group]`. An image may have no `/etc/passwd`. */
+export function withRootAsNumber(user: string): string {
+  return user.replaceAll(/(?<=^|:)root(?=:|$)/g, '0');
 }
 
 export function hasHookOfOtherUser(service: Service): boolean {

@@ -2,7 +2,7 @@ import { type PodSpec, type SecurityContext, type Sysctl } from '#api';
 import { containerUserPrefix, safeSysctls, userAnnotation } from '#pods';
 import { networkOwnerOf } from '../project';
 import { type ServiceContext } from './context';
-import { hasHookOfOtherUser } from './lifecycle';
+import { hasHookOfOtherUser, withRootAsNumber } from './lifecycle';
 
 /** By `security_opt`, written with `=`. */
 const securityOptions = new Map<string, SecurityContext>([
@@ -22,7 +22,7 @@ const tuningSysctl = /^net\.(core\.(somaxconn|netdev_|[rw]mem_)|ipv4\.tcp_(max_s
 
 /** The IDs in `user[:group]`. Undefined if it has a name, which only the image can resolve. */
 export function userIdsOf(user: string): Pick<SecurityContext, 'runAsUser' | 'runAsGroup'> | undefined {
-  const parts = user.split(':').map((part) => (part === 'root' ? '0' : part));
+  const parts = withRootAsNumber(user).split(':');
   if (!parts.every((part) => /^\d*$/.test(part))) return undefined;
   const [runAsUser, runAsGroup] = parts.map((part) => (part === '' ? undefined : Number(part)));
   return { runAsUser, runAsGroup };
@@ -34,7 +34,8 @@ export function userAnnotationOf(context: ServiceContext): Record<string, string
   const isName = userIdsOf(user) === undefined;
   if (isName) context.requireNestor('user', 'resolves the names of users', 'give numbers');
   if (isName) return { [userAnnotation]: user };
-  return user && hasHookOfOtherUser(context.service) ? { [`${containerUserPrefix}${context.objectName}`]: user } : {};
+  if (user === '' || !hasHookOfOtherUser(context.service)) return {};
+  return { [`${containerUserPrefix}${context.objectName}`]: withRootAsNumber(user) };
 }
 
 export function containerSecurityOf(context: ServiceContext): SecurityContext {
