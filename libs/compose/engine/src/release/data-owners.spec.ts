@@ -132,6 +132,13 @@ it.each([
   expect([shop.imageOf('db'), shop.api.get(resources.deployments, 'shop/db')?.spec?.replicas]).toEqual(['db:1', 1]);
 });
 
+it('leaves the pods of a database that waits for its image, if the failed release was of another service', async () => {
+  await failureOf(shop.up(file('db:2-unpullable'), { rollback: false }));
+  const onlyWeb = file('db:2-unpullable', '', { web: server('missing') });
+  await expect(shop.up(onlyWeb, { named: ['web'] })).rejects.toThrow('ErrImagePull');
+  expect(shop.api.get(resources.deployments, 'shop/db')?.spec?.replicas).toBe(1);
+});
+
 it('gives a database its later image back if it refuses the data after a rollback', async () => {
   await shop.up(file('db:2'));
   const [, second] = await listRecords(shop.session().objects);

@@ -252,7 +252,7 @@ export class ReleaseRecovery {
     job.checkRecord?.(upgraded.record);
     const check = await this.openReturn(now, upgraded);
     await check.checkContent(`release ${target.number}`);
-    await upgraded.haltUnstarted();
+    await upgraded.haltUnstarted(this.listTouched(now, upgraded));
     const rollout = await this.openReturn(now, upgraded);
     if (progress === undefined) session.reporter.say(`Returning to release ${target.number}`);
     const waitMs = Math.max(LEAST_RETURN_MS, (this.content?.flags.waitTimeout ?? 0) * 1000);
@@ -261,20 +261,27 @@ export class ReleaseRecovery {
 
   private async openReturn(now: Snapshot, upgraded: UpgradedData): Promise<RestoreRollout> {
     const { record } = upgraded;
-    const { returning, rollout: failed, workers = [] } = this.journal.status;
-    const own = failed?.steps.flatMap(({ service }) => (service === undefined ? [] : labelValue(service))) ?? [];
-    const all = [...record.manifests, ...now.manifests].flatMap((one) => serviceOf(one) ?? []);
+    const { returning, workers = [] } = this.journal.status;
     const kept = await this.selectKept(upgraded);
     // A renamed owner must not get its predecessor back beside it.
     const keptNames = [...kept, ...kept.map((one) => upgraded.findRecorded(one))].map(serviceOf);
-    // The release that this one has replaced may have changed any service.
-    const touched = (this.job.spec.replaces === true ? all : own).filter((name) => !keptNames.includes(name));
+    const touched = this.listTouched(now, upgraded).filter((name) => !keptNames.includes(name));
     const recorded = record.manifests.filter((one) => !keptNames.includes(serviceOf(one)));
     const manifests = withUntouchedServices(recorded, now, touched);
     // An unchanged service may be unhealthy for as long as its database is, so the rollback does not wait for it then.
     const only = kept.some((one) => this.isBroken(one, now)) ? [] : touched;
     const options = { jobs: workers, only, stamp: this.returnStamp, replaced: returning?.replaced };
     return new RestoreRollout(this.session, { ...record, manifests }, now, options);
+  }
+
+  /** The services of this release. A release that it has replaced may have changed any service. */
+  private listTouched(now: Snapshot, { record }: UpgradedData): string[] {
+    if (this.job.spec.replaces === true)
+      return [...record.manifests, ...now.manifests].flatMap((one) => serviceOf(one) ?? []);
+    return (
+      this.journal.status.rollout?.steps.flatMap(({ service }) => (service === undefined ? [] : labelValue(service))) ??
+      []
+    );
   }
 
   /** Jobs and the hooks of `pre_start` migrate, and so may a service on its own volume. With a target, `advise` covers the data owners. */

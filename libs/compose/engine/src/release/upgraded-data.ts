@@ -113,10 +113,13 @@ export class UpgradedData {
   /**
    * A pull may end while the rollback begins. So this ends the pods of the owners that have not started, and then looks again. An owner that
    * has started after all, or whose node does not confirm the end, gets its pods back.
+   * @param services those that the rollback affects
    */
-  async haltUnstarted(): Promise<void> {
+  async haltUnstarted(services: readonly string[]): Promise<void> {
     const { objects } = this;
-    const unstarted = this.changed.filter((one) => !this.started.includes(one));
+    const unstarted = this.changed.filter(
+      (one) => !this.started.includes(one) && services.includes(serviceOf(one) ?? ''),
+    );
     for (const owner of unstarted.filter((one) => one.kind === 'Deployment' && !canRoll(one) && !isStopped(one))) {
       await objects.patch(owner, { spec: { replicas: 0 } });
       const seen: LivePod[] = [];
