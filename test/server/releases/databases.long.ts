@@ -43,13 +43,29 @@ describe('a database on a local volume, for the member of a team', () => {
   });
   afterAll(() => lab?.servers.destroy());
 
+  it('gets its earlier image back if no container of the new one has run', async () => {
+    const services = project(2);
+    expect(await failureOf({ ...services, db: { ...services.db, command: ['/missing'] } })).toMatch(/serves now/);
+    expect(await inDb('cat /version /data/rows')).toBe('1precious\n');
+  });
+
+  it('keeps a new image that runs when its release is cancelled', async () => {
+    await lab.upload('db3', {}, '3');
+    const release = lab.start('ann', 'up', project(3, 'sleep 9999'));
+    await release.printed(/Service db is running[^]*Service migrate is running|migrate is running[^]*db is running/);
+    const output = await lab.compose('ann', 'cancel');
+    expect([output, await inDb('cat /version')]).toEqual([expect.stringContaining('db keeps db3'), '3']);
+    for (const command of listCommands(output)) await lab.as('ann', `echo yes | ${command}`);
+    expect(await inDb('cat /version /data/rows')).toBe('1precious\n');
+  });
+
   it('keeps the new image after its crash, and the advised commands return the data and the image', async () => {
     const output = await failureOf(project(2));
     expect(output).toMatch(/cannot convert[^]*db keeps db2/);
     const commands = listCommands(output);
     expect(commands).toEqual([
       expect.stringMatching(/^nestor compose .*stop .*db/),
-      expect.stringMatching(/^nestor volume rollback .*shop\/data .*before-2-/),
+      expect.stringMatching(/^nestor volume rollback .*shop\/data .*before-\d+-/),
       expect.stringMatching(/^nestor compose .*rollback .*--accept downgrade:db/),
     ]);
     for (const command of commands) await lab.as('ann', `echo yes | ${command}`);

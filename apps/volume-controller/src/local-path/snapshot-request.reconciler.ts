@@ -60,7 +60,8 @@ export class SnapshotRequestReconciler implements Reconciler<PersistentVolumeCla
     if (present?.id === id && present.result !== undefined) {
       await this.respond(claim, { ...request, result: present.result });
       const metadata = { annotations: { [annotation]: null } };
-      return void (await this.provisioner.patch(resources.nodes, objectKey(node), 'merge', { metadata }));
+      await this.provisioner.patch(resources.nodes, objectKey(node), 'merge', { metadata });
+      return;
     }
     // An unfinished snapshot of an earlier release gives way, but a step of a rollback does not.
     const isFree = present === undefined || present.action === 'take' || present.result !== undefined;

@@ -22,7 +22,8 @@ const file = ({ db = 'db:1', app = 'app:1', migrate = 'migrate:1', web = {} }: V
 });
 
 let shop: ShopWithData;
-const requested = () => shop.requests.map(({ claims, onlyIfSmall }) => `${claims}${onlyIfSmall ? ' if small' : ''}`);
+const requested = () =>
+  shop.requests.map(({ claims, onlyIfSmall }) => `${claims.join()}${onlyIfSmall ? ' if small' : ''}`);
 
 describe('local volumes', () => {
   beforeEach(async () => {
@@ -85,7 +86,7 @@ describe('replicated volumes', () => {
     shop = new ShopWithData('replicated');
     await shop.up(file());
     await shop.up(file({ web: { environment: { A: 'b' } } }));
-    expect([listSources().sort(), requested()]).toEqual([['data', 'uploads', 'wal'], []]);
+    expect([new Set(listSources()), requested()]).toEqual([new Set(['data', 'uploads', 'wal']), []]);
   });
 
   it("takes snapshots before their owner's new image, also if only the servers know their driver", async () => {
