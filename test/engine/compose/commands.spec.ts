@@ -173,8 +173,10 @@ describe('nestor compose on simulated nodes', () => {
       '--kubeconfig',
       kubeconfig,
     ];
-    const { stderr } = await cli.nestor('compose', '-p', namespace, 'up', ...flags);
-    expect(stderr).toMatch(/would violate PodSecurity "restricted[^]*PASSWORD has a value that viewers/);
+    const up = (...more: string[]) => cli.nestor('compose', '-p', namespace, 'up', ...flags, ...more);
+    await expect(up()).rejects.toThrow('viewers of the namespace could read the value of PASSWORD');
+    const { stderr } = await up('--accept', 'visible-secret:PASSWORD');
+    expect(stderr).toContain('would violate PodSecurity "restricted');
     expect(await compose(namespace, file(), 'down', '-v')).toMatch(/Kept the volumes data-.*\n$/);
   });
 
@@ -234,7 +236,7 @@ volumes: { data: }`;
       [
         'of an inactive profile',
         'profile',
-        db.replace('image: db', 'image: db, profiles: [debug]'),
+        db.replace('db: { image: db', 'test: { image: test }, db: { image: db, profiles: [debug]'),
         ['data', anonymous],
       ],
       ['of a removed service', 'removed', test, ['data', anonymous]],
