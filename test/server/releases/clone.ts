@@ -2,7 +2,13 @@ import { join } from 'node:path';
 import { type HostCommand } from '../servers-lab';
 import { type ShopLab } from './shop-lab';
 
-const dockerfile = 'FROM scratch\nCOPY busybox /bin/\nCOPY version /';
+const dockerfile = [
+  'FROM scratch',
+  'COPY busybox /bin/',
+  'COPY busybox /bin/sh',
+  'COPY busybox /bin/cp',
+  'COPY version /',
+];
 
 /** One person's working directory on the laptop, with its own history and `.env`. Each clone pushes to a branch of its own. */
 export class Clone {
@@ -23,7 +29,7 @@ export class Clone {
     const origin = join(lab.servers.directory, 'shop.git');
     await lab.as(user, `git init --quiet --bare ${origin}; git clone --quiet ${origin} ${clone.path}`);
     await clone.sh(`git config user.name ${user}; git config user.email ${user}@example.com
-      cp "$(which busybox)" .; printf 'busybox\\n.env\\n' >.gitignore; echo '${dockerfile}' >Dockerfile
+      cp "$(which busybox)" .; printf 'busybox\\n.env\\n' >.gitignore; echo '${dockerfile.join('\n')}' >Dockerfile
       git commit --quiet --allow-empty --message 'Clone ${name}'`);
     return clone;
   }
