@@ -181,7 +181,8 @@ describe('releases on a server', () => {
       const services = { ...withoutJob, migrate: once };
       const readVersions = async () => {
         const workloads = await lab.as('ann', 'kubectl get deployments,jobs,cronjobs -o json');
-        return [...new Set(workloads.match(/(?<=tool:latest=(?:sha256:)?)[0-9a-f]{12}/g))];
+        // An ID with a time is an upload that the workload skips.
+        return [...new Set(workloads.match(/(?<=tool:latest=(?:sha256:)?)[0-9a-f]{12}(?!@)/g))];
       };
       const first = await lab.upload('tool');
       await lab.compose('ann', 'up', withoutJob);
@@ -211,6 +212,29 @@ describe('releases on a server', () => {
       expect(await lab.compose('ann', 'up --no-build', services)).not.toContain('replaced');
       expect(await readVersions()).toEqual([ids[1]]);
       expect(await lab.compose('ann', 'run --rm -T tool cat /version', services)).toContain('version --no-build');
+      await lab.compose('ann', 'down');
+    });
+
+    it('watches while it waits for a migration, in the command and in the controller', async () => {
+      const countReads = async () => {
+        const lines = (await lab.onServer('kubectl get --raw /metrics')).split('\n');
+        const count = (resource: string, verb: string): number =>
+          lines
+            .filter((line) => line.startsWith('apiserver_request_total{'))
+            .filter((line) => line.includes(`resource="${resource}"`) && line.includes(`verb="${verb}"`))
+            .reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
+        return { byCommand: count('releases', 'GET'), byController: count('daemonsets', 'LIST') };
+      };
+      const release = lab.start('ann', 'up', withMigration('slow', 'sleep 20; exit 1'));
+      await release.printed(/Service migrate is running/);
+      const before = await countReads();
+      await lab.as('ann', 'kubectl wait --for condition=failed job/migrate --timeout 60s');
+      const after = await countReads();
+      expect(await release.exitCode).toBe(1);
+      // Without watches, each reads five times a second.
+      const reads = [after.byCommand - before.byCommand, after.byController - before.byController];
+      expect(Math.min(...reads)).toBeGreaterThan(0);
+      expect(Math.max(...reads)).toBeLessThan(40);
       await lab.compose('ann', 'down');
     });
 
