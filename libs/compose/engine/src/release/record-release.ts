@@ -24,7 +24,7 @@ const KEPT_RELEASES = 10;
 /** So that a series of failures leaves a release to return to. */
 const KEPT_DEPLOYED = 2;
 
-export type RecordFacts = Omit<ReleaseRecord, 'number' | 'time' | 'images' | 'digest'> &
+type RecordFacts = Omit<ReleaseRecord, 'number' | 'time' | 'images' | 'digest'> &
   Pick<RecordContent, 'dependencies'>;
 
 /**

@@ -1,7 +1,7 @@
 import { type Resource } from '#api';
 import { type WatchSelection } from '#client';
 import { labelValue, projectLabel } from '#compose';
-import { ApiError, delay, hasReason, type KubernetesObject } from '#machinery';
+import { ApiError, asError, delay, hasReason, type KubernetesObject } from '#machinery';
 import { POLL_MS, type ProjectObjects } from './project-objects';
 
 /** The changes of one burst cause one read. */
@@ -59,7 +59,7 @@ export class Changes {
   private hasChanged = false;
   private wake: (() => void) | undefined;
   /** An error of a watch that is not the API's. */
-  private fault: unknown;
+  private fault: Error | undefined;
 
   constructor(
     private readonly objects: WatchAccess,
@@ -98,7 +98,7 @@ export class Changes {
 
   private fail(error: unknown): void {
     if (this.closing.signal.aborted) return;
-    this.fault = error;
+    this.fault = asError(error);
     this.notify();
   }
 

@@ -135,7 +135,10 @@ export async function createRecord(
     metadata: { ...key, labels, annotations: { [pinAnnotation]: formatPins(pins) } },
     data: formatRecord(release),
   };
-  if (reserved !== undefined) return void (await client.patch(resources.configMaps, key, 'merge', configMap));
+  if (reserved !== undefined) {
+    await client.patch(resources.configMaps, key, 'merge', configMap);
+    return;
+  }
   try {
     await client.create(resources.configMaps, configMap);
   } catch (error) {
