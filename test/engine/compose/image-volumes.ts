@@ -54,8 +54,10 @@ export function describeImageVolumes(cluster: NestorCluster, directory: () => st
       'is not deleted by up while its data is in a container',
       async () => {
         // Such a container has no claim, like those of older versions.
-        const { stderr } = await compose({ deploy: { mode: 'global' } }, 'up');
-        expect(stderr).toContain('VOLUME /data ends with each container');
+        await compose({ deploy: { mode: 'global' } }, 'up');
+        await expect(compose({ deploy: { mode: 'global' } }, 'up', '--force-recreate')).rejects.toThrow(
+          '--accept container-data:db',
+        );
         await inside('echo second >>/data/rows');
         await expect(compose({}, 'up')).rejects.toThrow('replacing the container would delete it');
         expect(await inside('cat /data/rows')).toBe('first\nsecond\n');

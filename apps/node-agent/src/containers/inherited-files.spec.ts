@@ -59,7 +59,7 @@ it('gives the files of a deleted pod to one successor, which may arrive at once'
   addPod('first', { revision: 'a' });
   addPod('second', { revision: 'a' });
   await harness.run(100);
-  expect(['first', 'second'].map(findPredecessor).sort()).toEqual([id, undefined]);
+  expect(['first', 'second'].flatMap((name) => findPredecessor(name) ?? [])).toEqual([id]);
 });
 
 it('gives them to no pod of another revision or namespace, and removes them after ten minutes', async () => {
