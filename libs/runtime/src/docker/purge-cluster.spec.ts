@@ -11,8 +11,11 @@ function engineWith(endpoints: Map<string, string>, running: readonly string[]) 
     ['n1', 'nestor-c'],
     ['n2', 'nestor-c-old'],
   ]);
+  const images = new Set(['nestor.local/saved-files:a', 'committed-by-hand:1']);
   const docker = {
     listContainers: async () => [],
+    listImages: async () => [...images].map((tag) => ({ RepoTags: [tag] })),
+    removeImage: async (tag: string) => void images.delete(tag),
     listNetworks: async () => [...networks].map(([Id, Name]) => ({ Id, Name })),
     inspectNetwork: async () => ({
       Containers: Object.fromEntries([...endpoints].map(([id, Name]) => [id, { Name }])),
@@ -29,13 +32,19 @@ function engineWith(endpoints: Map<string, string>, running: readonly string[]) 
       networks.delete(id);
     },
   };
-  return { networks, docker: docker as unknown as DockerApi };
+  return { networks, images, docker: docker as unknown as DockerApi };
 }
 
 test('disconnects the endpoints of containers that no longer exist', async () => {
   const { networks, docker } = engineWith(new Map([['ep-1', 'k8s_POD_a']]), []);
   expect(await purgeCluster(docker, 'c-spec')).toEqual([]);
   expect([...networks.keys()]).toEqual([]);
+});
+
+test('removes the saved files of containers, and no other image', async () => {
+  const { images, docker } = engineWith(new Map(), []);
+  await purgeCluster(docker, 'c-spec');
+  expect([...images]).toEqual(['committed-by-hand:1']);
 });
 
 test('names a network that another container uses, and removes the rest', async () => {
