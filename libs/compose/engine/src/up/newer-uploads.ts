@@ -46,7 +46,7 @@ export function chooseUploads({ services, existing, latest, convergence, request
   return { taken, left };
 }
 
-/** Warns of the services that keep an earlier upload, because of `--no-build` or because the command has not selected them. */
+/** Notes the services that keep an earlier upload, because of `--no-build` or because the command has not selected them. */
 export function reportEarlierUploads(
   { services, existing, latest }: UploadFacts,
   { taken, left }: UploadChoice,
