@@ -12,7 +12,7 @@ const MAX_BASE_LENGTH = 56;
 
 /**
  * Gives the laptop a context for the cluster of the agent's server, with an administrator of its own. A context that works already stays.
- * Warns if the laptop cannot reach the API.
+ * Prints a note if the laptop cannot reach the API.
  */
 export async function grantAccess(agent: AgentClient, contexts: LaptopContexts, context: string): Promise<void> {
   const { dialog, name: destination } = agent.machine;

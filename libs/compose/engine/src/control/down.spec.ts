@@ -93,13 +93,16 @@ describe('in Git repositories', () => {
   });
   afterEach(() => rmSync(root, { recursive: true }));
 
-  it("deletes the volumes of another repository's project only if that risk is accepted", async () => {
-    const flags = { ...inRepository('unrelated'), volumes: true, yes: true };
-    await expect(shop.down(named, flags)).rejects.toThrow('--accept other-repository:shop');
-    expect(await shop.list('Deployment', 'PersistentVolumeClaim')).toHaveLength(4);
-    await shop.down(named, { ...flags, accept: ['other-repository:shop'] });
-    expect(await shop.list()).toEqual([]);
-  });
+  it.each(['unrelated', '.'])(
+    "deletes another repository's volumes from %s only if that is accepted",
+    async (folder) => {
+      const flags = { ...inRepository(folder), volumes: true, yes: true };
+      await expect(shop.down(named, flags)).rejects.toThrow('--accept other-repository:shop');
+      expect(await shop.list('Deployment', 'PersistentVolumeClaim')).toHaveLength(4);
+      await shop.down(named, { ...flags, accept: ['other-repository:shop'] });
+      expect(await shop.list()).toEqual([]);
+    },
+  );
 
   it('deletes the volumes by another file of the same repository', async () => {
     await shop.down(named, { ...inRepository('shop'), file: 'renamed.yaml', volumes: true });

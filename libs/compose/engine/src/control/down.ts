@@ -92,11 +92,11 @@ async function findRepositoryRisks(
   const [checkout, history] = await Promise.all([readCheckout(project.directory), listHistory(objects)]);
   const own = checkout?.git.repository;
   const deployers = history.flatMap(({ status, repository }) => (status === 'deployed' && repository) || []);
-  if (own === undefined || deployers.length === 0 || deployers.includes(own)) return [];
+  if (deployers.length === 0 || deployers.includes(own ?? '')) return [];
   return [
     {
       name: nameRisk('other-repository', objects.project),
-      harm: `${objects.project} was deployed from the repository ${deployers.at(-1)}, and your files are in ${own}, so this may delete the data of another application`,
+      harm: `${objects.project} was deployed from the repository ${deployers.at(-1)}, and your files are in ${own ?? 'none'}, so this may delete the data of another application`,
       safeWay: 'Run the command in that repository, or select your own project with --project-name or --namespace',
     },
   ];

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { resources } from '#api';
@@ -105,6 +105,13 @@ describe('clones of one repository', () => {
     commit('bob', 'Next');
     clone('ci', '--depth=1');
     expect(await deploy('ci', { web: server('web:3') })).toEqual([]);
+  });
+
+  it('are not replaced unasked by files without a history', async () => {
+    mkdirSync(join(root, 'export'));
+    expect(await deploy('export', { ...fixed, ...outdated }, { yes: true })).toEqual(['no-git:shop']);
+    expect(await deploy('export', { ...fixed, ...outdated }, { accept: ['no-git:shop'] })).toEqual([]);
+    expect(await deploy('export', { ...fixed, web: server('web:3') })).toEqual([]);
   });
 
   it('share the project with another repository, which may not replace their services', async () => {

@@ -68,6 +68,25 @@ export async function findFilesRisks(
   ];
 }
 
+/** The risk of files that are in no checkout, if they replace a service of a deployed commit. */
+export function findRisksWithoutGit(
+  { project }: ProjectObjects,
+  wanted: readonly Manifest[],
+  { owned, records }: ProjectState,
+): Risk[] {
+  const current = records.findLast(({ status }) => status === 'deployed');
+  const git = current && gitStateOf(current);
+  const ids = wanted.filter(hasPods).map(objectId);
+  if (current === undefined || git === undefined || !owned.some((live) => ids.includes(objectId(live)))) return [];
+  return [
+    {
+      name: nameRisk('no-git', project),
+      harm: `${describeRecord(current)} has the commit ${git.commit.slice(0, 7)} (${git.subject}), and git shows no history for your files, so this deploy may undo it`,
+      safeWay: 'Deploy from a clone of the repository, in which git log works',
+    },
+  ];
+}
+
 /** All risks of an `up` whose images are known. */
 export async function findUpRisks(
   objects: ProjectObjects,
@@ -138,14 +157,16 @@ function listDeployedCommits(
     takesOver || repository === history.repository;
   const recorded = records.flatMap((record) => {
     const git = record.status === 'deployed' ? gitStateOf(record) : undefined;
-    return git === undefined
-      ? []
-      : { ...git, release: `release ${record.number} of ${shortAuthorName(record.author)}` };
+    return git === undefined ? [] : { ...git, release: describeRecord(record) };
   });
   const queued = releases
     .filter((one) => !isFinished(one) && one.spec.cancel === undefined)
     .flatMap((one) => (one.spec.git === undefined ? [] : { ...one.spec.git, release: describeRelease(one) }));
   return [recorded, queued].flatMap((some) => some.findLast(isRelated) ?? []);
+}
+
+function describeRecord({ number, author }: ReleaseRecord): string {
+  return `release ${number} of ${shortAuthorName(author)}`;
 }
 
 /** An older checkout, or a reverted commit, can take a database back to an image that it has left. */

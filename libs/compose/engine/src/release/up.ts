@@ -27,7 +27,7 @@ import { RiskGate } from '../up/risk-gate';
 import { type UpRequest, withGuests } from '../up/up-flags';
 import { openFilesRollout } from './files-rollout';
 import { formatServiceImages } from './record-release';
-import { findFilesRisks, findUpRisks, type ProjectState } from './release-risks';
+import { findFilesRisks, findRisksWithoutGit, findUpRisks, type ProjectState } from './release-risks';
 import { runRollout } from './rollout';
 import { readUsername, type ReleaseOutcome, submitRelease } from './submit-release';
 
@@ -130,11 +130,13 @@ async function prepareAndConfirm(session: Session, project: Project, request: Up
     };
   };
   const checkDraft = async (draft: Draft): Promise<void> => {
-    const [, checkout] = await reading;
-    const undone = isRelease
-      ? await findFilesRisks(objects, { ...draft, history: checkout?.history }, await readState(draft))
-      : [];
-    await gate.pass([...undone, ...draft.risks]);
+    if (!isRelease) return gate.pass(draft.risks);
+    const [[, checkout], state] = await Promise.all([reading, readState(draft)]);
+    await gate.pass([
+      ...(checkout === undefined ? findRisksWithoutGit(objects, draft.wanted, state) : []),
+      ...(await findFilesRisks(objects, { ...draft, history: checkout?.history }, state)),
+      ...draft.risks,
+    ]);
   };
   const [prepared, [records, checkout]] = await Promise.all([
     prepareUp(session, project, request, checkDraft),
@@ -142,7 +144,12 @@ async function prepareAndConfirm(session: Session, project: Project, request: Up
   ]);
   const content = { ...prepared.content, history: checkout?.history };
   const changesServices = isRelease && !isAtRest(session, prepared, records);
-  const undone = changesServices ? await findUpRisks(objects, content, await readState(prepared)) : [];
+  const findUndone = async (state: ProjectState): Promise<Risk[]> => {
+    const workloads = content.services.map(({ workload }) => workload);
+    const unchecked = checkout === undefined ? findRisksWithoutGit(objects, workloads, state) : [];
+    return [...unchecked, ...(await findUpRisks(objects, content, state))];
+  };
+  const undone = changesServices ? await findUndone(await readState(prepared)) : [];
   await gate.pass([...undone, ...prepared.risks]);
   const flags = { ...content.flags, accept: gate.accepted };
   return { prepared: { ...prepared, content: { ...content, flags } }, records, git: checkout?.git, risks: gate.found };

@@ -13,7 +13,7 @@ const holdLabel = 'compose.nestor.dev/versions-of';
 /** An older ConfigMap is taken to be left by an interrupted command. */
 const ABANDONED_MS = 24 * 3_600_000;
 
-/** Keeps the versions on the servers while their workloads wait for a migration. A failure to do so is only a warning. */
+/** Keeps the versions on the servers while their workloads wait for a migration. A failure to do so is only a note. */
 export async function whileHoldingVersions(
   { objects, reporter }: Session,
   pins: Pins,

@@ -23,7 +23,7 @@ export function formatUrl({ metadata }: DeepReadonly<Service>, { port }: Localho
   return port === '80' ? `http://${host}` : `http://${host}:${port}`;
 }
 
-/** Waits until the cluster serves the names, and warns if it does not. */
+/** Waits until the cluster serves the names, and prints a note if it does not. */
 export async function waitForListener({ objects, reporter }: Session): Promise<void> {
   const read = (): Promise<LocalhostListener | undefined> =>
     ignoring(objects.client.get(resources.configMaps, localhostConfigMap), 'NotFound').then((found) => found?.data);
