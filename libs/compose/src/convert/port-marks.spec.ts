@@ -120,6 +120,17 @@ describe('a port that an earlier version has opened', () => {
     expect(findUnmarkedPorts(manifestsOf(plan))).toMatchObject([{ service: 'web', port: '25/tcp' }]);
   });
 
+  it('keeps the forwarder that an up on a server has given its replicas', () => {
+    const file = web('ports: ["25:25", "127.0.0.1:81:81"]', 'scale: 2');
+    const plan = convert(file, withOpen({ ...localCluster, isServer: true }, '25/tcp'));
+    expect(findBalancer(plan)?.spec).toEqual({
+      type: 'ClusterIP',
+      selector: expect.anything() as unknown,
+      ports: [expect.objectContaining({ port: 25 }), expect.objectContaining({ port: 81 })],
+    });
+    expect(openPortsOf(plan)).toEqual(['25/tcp']);
+  });
+
   it('does not get more addresses', () => {
     expect(openPortsOf(convert(web('ports: ["25:25"]'), withOpen(remote, '10.0.0.5:25/tcp')))).toEqual([]);
   });

@@ -62,8 +62,10 @@ export function publicationOf(context: ServiceContext): Publication {
   };
 }
 
-function usesLoadBalancer({ target }: ServiceContext): boolean {
-  return isProduction(target) || target.forbidsHost === true;
+/** The port forwarder can listen on one address, but hides the client's. So a server uses it only for ports that are not marked. */
+function usesLoadBalancer({ target, service }: ServiceContext): boolean {
+  if (target.local === undefined || target.forbidsHost === true) return true;
+  return isProduction(target) && (service.ports ?? []).some((port) => readMark(service, port));
 }
 
 function publishablePortsOf(context: ServiceContext): Port[] {
@@ -157,7 +159,7 @@ function serviceOf(
       type,
       selector: context.selector,
       ports: [...new Map(entries.map((one) => [one.name, one])).values()],
-      ...(keepsClientAddress(context, ports) && { externalTrafficPolicy: 'Local' }),
+      ...(type !== 'ClusterIP' && keepsClientAddress(context, ports) && { externalTrafficPolicy: 'Local' }),
     },
   });
 }
