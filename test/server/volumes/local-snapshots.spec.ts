@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { systemClock } from '#machinery';
 import { type NodeSnapshotRequest } from '#volumes';
 import { locateLocalVolume, updateRecord } from '../../../apps/node-agent/src/volumes/local-volumes';
+import { canClone } from '../../../apps/node-agent/src/volumes/snapshots/consistent-copy';
 import { SnapshotOperations } from '../../../apps/node-agent/src/volumes/snapshots/snapshot-operations';
 
 jest.setTimeout(120_000);
@@ -85,7 +86,9 @@ it('shares unchanged files between snapshots, and not with the volume after a ro
   await ask('stage', 'two', { holdMs: 60_000 });
   await ask('swap', 'before-rollback-1');
   const links = async (file: string) => (await fs.stat(file)).nlink;
-  expect([await links(inSnapshot('one', 'large')), await links(join(data, 'large'))]).toEqual([2, 1]);
+  // Clones share their blocks without hard links.
+  const shared = (await canClone(join(root, 'probe'))) ? 1 : 2;
+  expect([await links(inSnapshot('one', 'large')), await links(join(data, 'large'))]).toEqual([shared, 1]);
 });
 
 it('returns a volume with its owners, keeps what it replaces, and lets no pod mount it meanwhile', async () => {
