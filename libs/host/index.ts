@@ -1,6 +1,6 @@
 /** Files, programs and user IDs of the machine that this process runs on. */
 export { makePrivateDirectory, readPrivateFile, renameOver, writeFileAtomically } from './src/atomic-file';
-export { copyChanges, markBeforeFlush } from './src/copy-changes';
+export { copyChanges, inodeListOf, markBeforeFlush } from './src/copy-changes';
 export { type FolderView, withFolderView } from './src/folder-view';
 export { findMountUsers } from './src/mount-users';
 export { type DirectorySize, removeDirectory, measureDirectory } from './src/directory-trees';

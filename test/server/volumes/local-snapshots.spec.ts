@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import fs from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as wait } from 'node:timers/promises';
 import { systemClock } from '#machinery';
 import { type NodeSnapshotRequest } from '#volumes';
 import { locateLocalVolume, updateRecord } from '../../../apps/node-agent/src/volumes/local-volumes';
@@ -75,6 +76,23 @@ it('leaves an earlier snapshot as it was, also if a file keeps its size and time
   await ask('take', 'two');
   expect([await read(inSnapshot('one', 'rows')), await read(inSnapshot('two', 'rows'))]).toEqual(['old', 'new']);
   expect((await fs.stat(inSnapshot('one', 'rows'))).mode & 0o777).toBe(0o640);
+});
+
+it('has the files of folders that have swapped names, also if their sizes and times are equal', async () => {
+  await addLargeFile();
+  for (const [folder, text] of Object.entries({ current: 'new', previous: 'old' })) {
+    await fs.mkdir(join(data, folder));
+    await fs.writeFile(join(data, folder, 'a page'), text);
+    await fs.utimes(join(data, folder, 'a page'), 1, 1);
+  }
+  // Files that have changed within a second before a copy are always copied again.
+  await wait(1_500);
+  await ask('take', 'one');
+  await fs.rename(join(data, 'current'), join(data, 'broken'));
+  await fs.rename(join(data, 'previous'), join(data, 'current'));
+  await ask('take', 'two');
+  const pages = [inSnapshot('one', 'current/a page'), inSnapshot('two', 'current/a page')];
+  expect(await Promise.all(pages.map(read))).toEqual(['new', 'old']);
 });
 
 it('shares unchanged files between snapshots, and not with the volume after a rollback', async () => {

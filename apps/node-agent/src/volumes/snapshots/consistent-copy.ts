@@ -8,6 +8,7 @@ import {
   findMountUsers,
   findProgram,
   ignoreCodes,
+  inodeListOf,
   markBeforeFlush,
   measureDirectory,
   removeDirectory,
@@ -128,8 +129,7 @@ async function copyWhole(
 async function copyInPasses(transfers: readonly Transfer[], context: CopyContext): Promise<CopyResult> {
   const { clock, signal } = context;
   await context.reserve(await measureGrowth(transfers, signal));
-  for (const { target, base } of transfers)
-    await (base ? runProgram('cp', ['-al', '--', base.directory, target], { signal }) : fs.mkdir(target));
+  for (const { target, base } of transfers) await (base ? linkFiles(base.directory, target, signal) : fs.mkdir(target));
   let mark = Math.min(markBeforeFlush(clock.now()), ...transfers.flatMap(({ base }) => base?.mark ?? []));
   // The first pass may take minutes. The second leaves only the changes of some seconds for the pause.
   for (let pass = 0; pass < 2; pass++) {
@@ -150,6 +150,11 @@ async function copyInPasses(transfers: readonly Transfer[], context: CopyContext
     }
   });
   return { time, mark };
+}
+
+async function linkFiles(base: string, target: string, signal: AbortSignal): Promise<void> {
+  await runProgram('cp', ['-al', '--', base, target], { signal });
+  await fs.copyFile(inodeListOf(base), inodeListOf(target));
 }
 
 async function measureGrowth(transfers: readonly Transfer[], signal: AbortSignal): Promise<DirectorySize> {
