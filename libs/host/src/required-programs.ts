@@ -49,10 +49,10 @@ const recommendations: readonly { use: HostUse; programs: readonly string[]; pac
   },
   { use: 'the native runtime', programs: ['script'], package: 'bsdutils', effect: 'kubectl exec has no terminal' },
   {
-    use: 'incremental backups',
+    use: 'pods',
     programs: ['rsync'],
     package: 'rsync',
-    effect: 'pods pause while a backup reads all of their local volumes',
+    effect: 'releases cannot take snapshots of local volumes over 1 GiB, and pods pause longer for backups',
   },
 ];
 
