@@ -1,6 +1,6 @@
 /** The objects and annotations of uploaded images (ADR 57), without the code that transfers them. */
 export { type ImageInspection, inspectAnnotation, inspectedCondition, readInspection } from './src/inspection';
-export { completePins, readLatestUploads } from './src/latest-uploads';
+export { completePins } from './src/latest-uploads';
 export {
   annotatePins,
   formatPins,

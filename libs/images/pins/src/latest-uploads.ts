@@ -5,11 +5,7 @@ import { imageNamesOf, type Pins, selectPins } from './pins';
 import { objectNameOf, uploadedImages } from './uploaded-image';
 
 /** The current versions of those images that were uploaded to the namespace. */
-export async function readLatestUploads(
-  client: ObjectClient,
-  namespace: string,
-  images: readonly string[],
-): Promise<Pins> {
+async function readLatestUploads(client: ObjectClient, namespace: string, images: readonly string[]): Promise<Pins> {
   const found = await Promise.all(
     images.map((image) => ignoring(client.get(uploadedImages, { namespace, name: objectNameOf(image) }), 'NotFound')),
   );

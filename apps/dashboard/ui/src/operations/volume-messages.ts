@@ -13,7 +13,8 @@ export const volumeMessages = defineMessages({
     unknown: 'Unknown',
     standbys: 'Standbys and their age',
     noCopy: 'no copy yet',
-    local: 'A local volume gets a snapshot only before a Compose release changes its data. nestor volume migrate makes it a replicated volume.',
+    local:
+      'A local volume gets a snapshot only before a Compose release changes its data. nestor volume migrate makes it a replicated volume.',
     snapshots: 'Snapshots',
     name: 'Name',
     age: 'Age',

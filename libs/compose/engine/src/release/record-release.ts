@@ -24,8 +24,7 @@ const KEPT_RELEASES = 10;
 /** So that a series of failures leaves a release to return to. */
 const KEPT_DEPLOYED = 2;
 
-type RecordFacts = Omit<ReleaseRecord, 'number' | 'time' | 'images' | 'digest'> &
-  Pick<RecordContent, 'dependencies'>;
+type RecordFacts = Omit<ReleaseRecord, 'number' | 'time' | 'images' | 'digest'> & Pick<RecordContent, 'dependencies'>;
 
 /**
  * Completes the record that was reserved for the `id`, or adds one. A second call with the same `id` finds the record of the first.

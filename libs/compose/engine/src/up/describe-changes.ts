@@ -81,9 +81,9 @@ export function describeChanges({ services, objects, existing, gone }: ChangeFac
         images: formatImages(workload),
         previousImages: live && formatImages(live),
         variables,
-        undoes: Object.values(variables)
-          .flat()
-          .filter((one) => edited.includes(one) && !stillEdited.includes(one)),
+        undoes: [...variables.added, ...variables.changed, ...variables.removed].filter(
+          (one) => edited.includes(one) && !stillEdited.includes(one),
+        ),
         isUnavailable,
         stopsRun,
       };
