@@ -13,6 +13,7 @@ import { formatChanges } from '../up/describe-changes';
 import { type ReleaseFlags } from './content';
 import { withLiveSecrets } from './keep-secrets';
 import { formatServiceImages } from './record-release';
+import { findRecordedPasswordRisks } from './recorded-passwords';
 import { findRollbackRisks } from './release-risks';
 import { RestoreRollout } from './restore-rollout';
 import { ReleaseFailure, submitRelease } from './submit-release';
@@ -58,7 +59,8 @@ async function collectRollback(session: Session, options: RollbackOptions) {
     throw new UserError(
       `${objects.project} has no release ${wanted ?? 'to return to'} in the namespace ${objects.namespace}; see nestor compose releases`,
     );
-  const { manifests, dependencies } = await readRecord(objects, record);
+  const recorded = await readRecord(objects, record);
+  const { manifests, dependencies } = recorded;
   const content = {
     manifests: options.keepSecrets === true ? withLiveSecrets(manifests, now) : manifests,
     dependencies,
@@ -66,7 +68,10 @@ async function collectRollback(session: Session, options: RollbackOptions) {
   const rollout = new RestoreRollout(session, content, now, { jobs: options.jobs !== false });
   await rollout.checkContent(`release ${record.number}`);
   await rollout.checkAdmission();
-  const risks = [...findRollbackRisks(content, now), ...rollout.listRisks(`release ${record.number}`)];
+  const ofPasswords = findRecordedPasswordRisks(recorded, now.owned);
+  // These replace a risk of the same name, whose advice would not help.
+  const others = findRollbackRisks(content, now).filter(({ name }) => !ofPasswords.some((one) => one.name === name));
+  const risks = [...ofPasswords, ...others, ...rollout.listRisks(`release ${record.number}`)];
   if (record.status === 'failed')
     risks.push({
       name: nameRisk('failed-release', String(record.number)),

@@ -67,6 +67,19 @@ it('finds a password whose quotes were lost when the command was split into word
 });
 
 it.each([
+  [{ environment: { DB_PASSWORD: 'sesame' }, command: 'serve sesame' }, ['serve', '$(NESTOR_DB_PASSWORD)']],
+  [{ command: 'serve --requirepass sesame' }, ['serve', '--requirepass', '$(NESTOR_REQUIREPASS)']],
+  [{ command: ['sh', '-c', 'serve --api-key="sesame"'] }, ['sh', '-c', 'serve --api-key="$(NESTOR_API_KEY)"']],
+  [{ command: 'serve redis://:sesame@cache' }, ['serve', 'redis://:$(NESTOR_URL_PASSWORD)@cache']],
+  [{ command: 'serve --password /run/password' }, ['serve', '--password', '/run/password']],
+])('hides a password that the file spells out in %j', (keys, args) => {
+  expect(deploy('', keys)).toMatchObject({ risks: [], container: { args } });
+});
+
+it.each([
+  ['', { environment: { PASSWORD: 'postgres' }, healthcheck: { test: ['CMD', 'ping', '-U', 'postgres'] } }],
+  ['', { environment: { DB_USER: 'orders', DB_PASSWORD: 'orders' }, labels: { team: 'orders' } }],
+  ['', { environment: { TOKEN_ISSUER: 'login.example' }, labels: { host: 'login.example' } }],
   ['PASSWORD=postgres', { environment: { PASSWORD: '${PASSWORD}' } }],
   ['KEYCLOAK_HOST=login.example', { labels: { host: '${KEYCLOAK_HOST}' } }],
   ['KEY_FILE=/run/secrets/key', { labels: { file: '${KEY_FILE}' } }],

@@ -1,9 +1,9 @@
 // Viewers of a namespace can read workloads and ConfigMaps, so a password must not stand in a command, a label or a config.
 import { type Container } from '#api';
-import { type Manifest, type Project } from '#compose';
+import { objectId, type Project } from '#compose';
 import { isObject } from '#machinery';
 import { nameRisk, type Risk } from '#plans';
-import { serviceOf } from '../state/project-objects';
+import { type LiveObject, serviceOf } from '../state/project-objects';
 import { isSecretVariable } from '../state/variables';
 
 /** Shorter values appear in any manifest by chance. */
@@ -11,14 +11,67 @@ const SHORTEST_PASSWORD = 6;
 /** Fields that hold the names of objects and images. The password `postgres` is in them by chance. */
 const namingField = /^(name|namespace|image|(secret|claim|service)Name|compose\.nestor\.dev\/(project|service))$/;
 
-/** By name, the values of the interpolated variables that are passwords or keys. The longest comes first, because it may contain another. */
+/** The end of the name of a variable or flag whose value is a password, and not a setting about one, as in `TOKEN_ISSUER`. */
+const passwordName = /(PASS(WORD|WD)?|_PWD?|SECRET|TOKEN|(API|ACCESS|MASTER|SECRET)_?KEY)$/;
+/** A flag and its value. A value that starts like a flag, a path or a variable of the shell is no password. */
+const flagWithValue = /(?<=^|\s)--?(\w[\w.-]*)[= ]["']?([^\s"'$/.-][^\s"']*)/g;
+const passwordInUrl = /:\/\/[^\s/:@]*:([^\s/@$]+)@/g;
+/** Starts the name of a variable that holds a password of a command. */
+export const movedPasswordPrefix = 'NESTOR_';
+
+/** By name, the passwords and keys of a project. The longest comes first, because it may contain another. */
 export type Passwords = ReadonlyMap<string, string>;
 
-export function listPasswords({ variables }: Pick<Project, 'variables'>): Passwords {
-  const entries = [...variables]
-    .map(([name, value = '']) => [name, value] as const)
-    .filter(([name, value]) => value.length >= SHORTEST_PASSWORD && isSecretVariable(name, value));
-  return new Map(entries.sort(([, a], [, b]) => b.length - a.length));
+type NamedValue = readonly [name: string, value: string];
+
+/** Those of interpolated variables, and those that the files spell out. */
+export function listPasswords({
+  name,
+  variables,
+  services,
+}: Pick<Project, 'name' | 'variables' | 'services'>): Passwords {
+  const all = Object.values(services);
+  const interpolated = [...variables].map(([key, value = '']): NamedValue => [key, value]);
+  const environment = all.flatMap((one) =>
+    Object.entries(one.environment ?? {}).map(([key, value]): NamedValue => [key, value ?? '']),
+  );
+  const candidates = [
+    ...interpolated.filter((one) => isSecretVariable(...one)),
+    ...environment.filter(([key]) => passwordName.test(key.toUpperCase())),
+    ...all.flatMap(({ entrypoint, command }) => findInCommand([...(entrypoint ?? []), ...(command ?? [])].join(' '))),
+  ];
+  // A password such as `postgres` is also the name of a user or program, so it cannot be hidden.
+  const ordinary = new Set([
+    name,
+    ...Object.keys(services),
+    ...all.flatMap(({ image = '' }) => image.split(/[/:]/)),
+    ...environment.filter(([key]) => /(USER(NAME)?|_DB|DATABASE)$/.test(key)).map(([, value]) => value),
+  ]);
+  return collectPasswords(candidates.filter(([, value]) => !ordinary.has(value)));
+}
+
+function findInCommand(command: string): NamedValue[] {
+  const ofFlags = [...command.matchAll(flagWithValue)].map(([, flag = '', value = '']): NamedValue => [
+    flag.toUpperCase().replaceAll(/\W/g, '_'),
+    value,
+  ]);
+  const ofUrls = [...command.matchAll(passwordInUrl)].map(([, value = '']): NamedValue => ['URL_PASSWORD', value]);
+  return [...ofFlags.filter(([name]) => passwordName.test(name)), ...ofUrls];
+}
+
+/** A value keeps its first name, and another value with that name gets a number. */
+export function collectPasswords(candidates: readonly NamedValue[]): Passwords {
+  const passwords = new Map<string, string>();
+  for (const [name, value] of candidates) {
+    // A command shows a password with quotes or spaces only in part.
+    if (value.length < SHORTEST_PASSWORD || passwords.values().some((known) => isPartOf(value, known))) continue;
+    passwords.set(passwords.has(name) ? `${name}_${passwords.size}` : name, value);
+  }
+  return new Map([...passwords].sort(([, a], [, b]) => b.length - a.length));
+}
+
+function isPartOf(value: string, known: string): boolean {
+  return value === known || known.split(/[\s"']/)[0] === value;
 }
 
 /**
@@ -27,7 +80,7 @@ export function listPasswords({ variables }: Pick<Project, 'variables'>): Passwo
  */
 export function movePasswordsToVariables(container: Container, passwords: Passwords): void {
   const added = new Map<string, string>();
-  const names = new Map([...passwords].map(([name, value]) => [value, `NESTOR_${name}`]));
+  const names = new Map([...passwords].map(([name, value]) => [value, movedPasswordPrefix + name]));
   if (names.size === 0) return;
   const anyPassword = new RegExp(`(${[...names.keys()].map((value) => RegExp.escape(value)).join('|')})`);
   /** Cuts a word at its passwords. The texts between them have the even indexes, and the names of their variables the odd ones. */
@@ -67,23 +120,32 @@ function unescapeDollars(text: string): string {
 }
 
 /** The passwords that are still in manifests other than Secrets. */
-export function findVisiblePasswordRisks(passwords: Passwords, manifests: readonly Manifest[]): Risk[] {
+export function findVisiblePasswordRisks(passwords: Passwords, manifests: readonly LiveObject[]): Risk[] {
+  return [...locateVisiblePasswords(passwords, manifests)].map(([name, places]) => ({
+    name: nameRisk('visible-secret', name),
+    harm: `viewers of the namespace could read the value of ${name} in a health check, hook, label or config of ${places.join(', ')}`,
+    safeWay: `Set it only in a service's environment or secrets. A shell in a hook or health check reads it from there as $$${name}`,
+  }));
+}
+
+/** By the name of each password that viewers can read: the services or objects that show it. */
+export function locateVisiblePasswords(passwords: Passwords, manifests: readonly LiveObject[]): Map<string, string[]> {
   // Only a service that an older version has started has its copied files in a ConfigMap. They are visible already.
-  const isCopiedFiles = (manifest: Manifest): boolean => manifest.kind === 'ConfigMap' && Boolean(serviceOf(manifest));
-  const texts = manifests.filter((one) => one.kind !== 'Secret' && !isCopiedFiles(one)).flatMap(collectTexts);
-  const unquotedTexts = texts.map(removeQuoting);
-  const isVisible = (value: string): boolean => {
-    const unquoted = removeQuoting(value);
-    const isQuoted = unquoted.length >= SHORTEST_PASSWORD && unquotedTexts.some((text) => text.includes(unquoted));
-    return isQuoted || texts.some((text) => text.includes(value));
-  };
-  return [...passwords]
-    .filter(([, value]) => isVisible(value))
-    .map(([name]) => ({
-      name: nameRisk('visible-secret', name),
-      harm: `viewers of the namespace could read the value of ${name} in a health check, hook, label or config`,
-      safeWay: 'Use it only under environment or secrets, or write the health check as one string, which a shell runs',
-    }));
+  const isCopiedFiles = (manifest: LiveObject): boolean =>
+    manifest.kind === 'ConfigMap' && Boolean(serviceOf(manifest));
+  const places = new Map<string, string[]>();
+  for (const manifest of manifests.filter((one) => one.kind !== 'Secret' && !isCopiedFiles(one))) {
+    const texts = collectTexts(manifest);
+    const unquotedTexts = texts.map(removeQuoting);
+    const place = serviceOf(manifest) ?? objectId(manifest);
+    for (const [name, value] of passwords) {
+      const unquoted = removeQuoting(value);
+      const isQuoted = unquoted.length >= SHORTEST_PASSWORD && unquotedTexts.some((text) => text.includes(unquoted));
+      const isVisible = isQuoted || texts.some((text) => text.includes(value));
+      if (isVisible && !places.get(name)?.includes(place)) places.getOrInsert(name, []).push(place);
+    }
+  }
+  return places;
 }
 
 /** The texts in a manifest, with each command as one text. Omits `env`, which has values only if an older version has started the service. */
