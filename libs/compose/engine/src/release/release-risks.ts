@@ -9,11 +9,11 @@ import { hasPods, type LiveObject, type ProjectObjects } from '../state/project-
 import { gitStateOf, listRecords, type RecordContent, type ReleaseRecord } from '../state/records';
 import { type LiveRelease } from '../state/release-objects';
 import { Convergence } from '../up/convergence';
+import { formatImages } from '../up/describe-changes';
 import { type FilesContent } from '../up/files-content';
 import { findGone } from '../up/gone-objects';
 import { type Content } from './content';
-import { selectChangedDataOwners } from './data-owners';
-import { formatServiceImages } from './record-release';
+import { findCounterpart, selectChangedDataOwners } from './data-owners';
 import { readSecretHistory } from './secret-history';
 import {
   type Change,
@@ -24,6 +24,7 @@ import {
   findRemovalRisks,
   findRolledBackImageRisks,
   findSecretRisks,
+  findUndoneRolloutRisks,
   selectChangedSecrets,
 } from './undo-risks';
 
@@ -106,6 +107,7 @@ export async function findUpRisks(
   return [
     ...(await findFilesRisks(objects, change, state)),
     ...findRolledBackImageRisks(workloads, state.records),
+    ...findUndoneRolloutRisks({ wanted: workloads, existing: state.owned }, state.records),
     ...describeDowngrades(selectDowngraded(workloads, state)),
   ];
 }
@@ -171,12 +173,13 @@ function describeRecord({ number, author }: ReleaseRecord): string {
 
 /** An older checkout, or a reverted commit, can take a database back to an image that it has left. */
 function selectDowngraded(workloads: readonly Manifest[], state: ProjectState): LiveObject[] {
-  // A dry run knows no digest of the image, so its line can be the beginning of the recorded one.
-  const findFirstRelease = (line: string): number =>
-    state.records.find(({ images }) => images.split('\n').some((one) => one === line || one.startsWith(`${line} (`)))
-      ?.number ?? Infinity;
-  return selectChangedDataOwners(state, workloads).filter((live) => {
-    const next = formatServiceImages(workloads.filter((one) => objectId(one) === objectId(live)));
-    return findFirstRelease(next) < findFirstRelease(formatServiceImages([live]));
-  });
+  const findFirstRelease = (workload: LiveObject): number => {
+    const wanted = formatImages(workload);
+    // The service may have had another name. A dry run knows no digest, so its text can be the beginning of the recorded one.
+    const hasImage = (line: string): boolean => line.endsWith(`: ${wanted}`) || line.includes(`: ${wanted} (`);
+    return state.records.find(({ images }) => images.split('\n').some(hasImage))?.number ?? Infinity;
+  };
+  return selectChangedDataOwners(state, workloads).filter(
+    (live) => findFirstRelease(findCounterpart(live, state, workloads)!) < findFirstRelease(live),
+  );
 }

@@ -168,6 +168,12 @@ describe('a service that has run another image on its volume', () => {
     await command(['downgrade:db']);
     expect(container('db').image).toBe('db:1');
   });
+
+  it('does not return to the earlier image under another name', async () => {
+    await shop.up(withData('db:2', afterDb('web:1')));
+    const { services, ...others } = withData('db:1', {});
+    await expect(shop.up({ ...others, services: { database: services.db } })).rejects.toThrow('--accept downgrade:db');
+  });
 });
 
 it('does not take back the update of a database whose failure_action is pause, when another service fails', async () => {

@@ -149,6 +149,29 @@ export function findRolledBackImageRisks(workloads: readonly LiveObject[], recor
   ];
 }
 
+/** The Deployments that somebody has taken back to an earlier image without a release, and that would get the withdrawn one again. */
+export function findUndoneRolloutRisks({ wanted, existing }: Change, records: readonly ReleaseRecord[]): Risk[] {
+  // A record without a command shows what ran before a release.
+  const deployed = records.filter(({ command, status }) => command !== '' && status === 'deployed');
+  return wanted.flatMap((workload) => {
+    const live = existing.find((one) => one.kind === 'Deployment' && objectId(one) === objectId(workload));
+    if (live === undefined) return [];
+    const service = serviceOf(live) ?? '';
+    const [running, next] = [live, workload].map((one) => formatServiceImages([one]));
+    const number = deployed.findLast(({ images }) => findImages(images, service) === next)?.number;
+    if (number === undefined || running === next) return [];
+    const withRunning = records.filter(({ images }) => findImages(images, service) === running);
+    const isEarlierImage = withRunning.some((one) => one.number < number);
+    const isByRelease = Boolean(withRunning.find((one) => one.number > number)?.command);
+    if (!isEarlierImage || isByRelease) return [];
+    return {
+      name: nameRisk('undo-rollback', service, String(number)),
+      harm: `${service} was rolled back without nestor compose, and this deploy would bring back its image of release ${number}`,
+      safeWay: 'Deploy a corrected image',
+    };
+  });
+}
+
 /** @param dataOwners the databases that get an image which they have had before their present one */
 export function describeDowngrades(dataOwners: readonly LiveObject[]): Risk[] {
   return dataOwners.map((one) => ({
