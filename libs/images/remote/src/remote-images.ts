@@ -20,6 +20,7 @@ import {
   type SendOptions,
   sendRootFilesystem,
   type SentImage,
+  type UploadRequest,
   type UploadResponse,
   UploadRetries,
   UploadsClient,
@@ -55,7 +56,7 @@ export class RemoteImages {
   /** Fails early if an upload of these names would be refused. Resolves with the platforms to upload. */
   async checkUpload(names: readonly string[] = []): Promise<readonly Platform[]> {
     try {
-      const { platforms, isMultiPlatform } = await this.checkWhenFree(names);
+      const { platforms, isMultiPlatform } = await this.commit({ names }, isBusy);
       const preferred = platforms.find((one) => runsOn(one, machinePlatform())) ?? platforms[0] ?? machinePlatform();
       this.platforms = isMultiPlatform ? platforms : [preferred];
       return this.platforms;
@@ -80,6 +81,14 @@ export class RemoteImages {
 
   import(archive: Readable, name: string): Promise<void> {
     return this.send(async (options, report) => report(await sendRootFilesystem(archive, name, options)));
+  }
+
+  /** Makes a version that was uploaded with `keepsLatest` the latest one of these names. */
+  async makeLatest(id: string, names: readonly string[]): Promise<void> {
+    const { missing } = await this.commit({ id, names }, () => true).catch((error: unknown) => {
+      throw this.explain(error);
+    });
+    if (missing.length > 0) throw new UserError(`the servers have lost the upload of ${names.join(', ')}; try again`);
   }
 
   /** Each version of each image, the latest first. */
@@ -184,17 +193,17 @@ export class RemoteImages {
     }
   }
 
-  /** Waits while the server has too many uploads. Other failures are reported at once. */
-  private async checkWhenFree(names: readonly string[]): Promise<UploadResponse> {
+  /** @param isRetried selects among the temporary failures. The others are reported at once */
+  private async commit(request: UploadRequest, isRetried: (error: unknown) => boolean): Promise<UploadResponse> {
     const retries = new UploadRetries();
     const line = this.reporter.startProgress();
     for (;;) {
       try {
-        return await new UploadsClient(this.access, this.namespace, { connectMs }).commit({ names }, { layerBytes: 0 });
+        return await new UploadsClient(this.access, this.namespace, { connectMs }).commit(request, { layerBytes: 0 });
       } catch (error) {
-        const pause = isBusy(error) ? retries.pauseAfter(error) : undefined;
+        const pause = isRetried(error) ? retries.pauseAfter(error) : undefined;
         if (pause === undefined) throw error;
-        line.show(() => 'Waiting for other uploads to end');
+        line.show(() => (isBusy(error) ? 'Waiting for other uploads to end' : 'Waiting for the servers'));
         await delay(systemClock, pause);
       } finally {
         line.end();

@@ -7,7 +7,7 @@ import { ServiceStarter } from '../control/start-services';
 import { startWorkload, stopWorkload } from '../control/workload-control';
 import { Shop } from '../engine.fixture';
 import { listRecords } from '../state/records';
-import { buildImages } from '../up/build-images';
+import { buildImages, publishUploads } from '../up/build-images';
 import { rollback } from './rollback';
 import { startProject } from './up';
 import { type UpRequest } from '../up/up-flags';
@@ -254,6 +254,27 @@ describe('rollback', () => {
     expect(versions()).toEqual(['a', 'a', 'a']);
     await expect(up('b')).rejects.toThrow('would bring back its image in migrate, web, worker');
     await up('b', { accept: ['undo-rollback:3'] });
+    expect(versions()).toEqual(['b', 'b', 'b']);
+  });
+
+  it('leaves the latest upload alone if the next up is refused', async () => {
+    await back();
+    jest.mocked(publishUploads).mockClear();
+    await expect(up('b')).rejects.toThrow('--accept undo-rollback:3');
+    expect(jest.mocked(buildImages).mock.lastCall?.[1].keepsLatest).toBe(true);
+    expect(publishUploads).not.toHaveBeenCalled();
+    await up('c');
+    expect(jest.mocked(publishUploads).mock.lastCall?.[1]).toEqual(new Map([[app, idOf('c')]]));
+  });
+
+  it.each([
+    ['at once', () => Promise.resolve()],
+    ['after a release of another service', () => up('b', { named: ['worker'], deps: false, forceRecreate: true })],
+  ])('with kubectl is not undone %s', async (_, meanwhile) => {
+    moveWeb('a');
+    await meanwhile();
+    await expect(up('b')).rejects.toThrow('--accept undo-rollback:web.2');
+    await up('b', { accept: ['undo-rollback:web.2'] });
     expect(versions()).toEqual(['b', 'b', 'b']);
   });
 

@@ -22,6 +22,7 @@ import { serviceStateOf } from '../state/service-state';
 import { identifyProject, isProductionCluster, type Session } from '../state/session';
 import { describeChanges, formatChanges, type ReleasePlan } from '../up/describe-changes';
 import { findGone } from '../up/gone-objects';
+import { publishUploads } from '../up/build-images';
 import { type Draft, type PreparedUp, prepareUp } from '../up/prepare-up';
 import { RiskGate } from '../up/risk-gate';
 import { type UpRequest, withGuests } from '../up/up-flags';
@@ -151,6 +152,7 @@ async function prepareAndConfirm(session: Session, project: Project, request: Up
   };
   const undone = changesServices ? await findUndone(await readState(prepared)) : [];
   await gate.pass([...undone, ...prepared.risks]);
+  if (isRelease && request.dryRun !== true) await publishUploads(session, new Map(content.pins));
   const flags = { ...content.flags, accept: gate.accepted };
   return { prepared: { ...prepared, content: { ...content, flags } }, records, git: checkout?.git, risks: gate.found };
 }

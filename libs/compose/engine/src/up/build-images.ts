@@ -4,7 +4,7 @@ import { type Build, type ServicePlan } from '#compose';
 import { buildForPlatforms, checkedName, findBuilder, imageIdIn, withPrivateTags, withScratch } from '#images/build';
 import { type Pins } from '#images/pins';
 import { UserError } from '#machinery';
-import { type Cluster, type LocalCluster, type Reporter } from '../state/session';
+import { type Cluster, type LocalCluster, type Reporter, type Session } from '../state/session';
 
 type Services = readonly Pick<ServicePlan, 'name' | 'build'>[];
 
@@ -16,7 +16,7 @@ interface BuildOptions {
   readonly isForced: boolean;
   /** The IDs of the images that the project's services run now. */
   readonly runningIds: ReadonlySet<string>;
-  /** The uploads are only for pods with a pin, and do not become the latest versions of their names. */
+  /** The uploads are only for pods with a pin, until `publishUploads` makes them the latest versions of their names. */
   readonly keepsLatest?: boolean;
   readonly reporter: Reporter;
 }
@@ -39,6 +39,15 @@ export async function buildImages(services: Services, request: BuildOptions): Pr
     if (id !== undefined) imageIds.set(name, id);
   }
   return { imageIds, pins };
+}
+
+/** Makes the built versions the latest ones, which each later rollout gets. */
+export async function publishUploads({ cluster, objects, reporter }: Session, pins: Pins): Promise<void> {
+  if (pins.size === 0 || cluster.access === undefined) return;
+  const { RemoteImages } = await import('#images/remote');
+  const remote = new RemoteImages(cluster.access, objects.namespace, reporter);
+  const namesById = Map.groupBy(pins.keys(), (name) => pins.get(name)!);
+  await Promise.all([...namesById].map(([id, names]) => remote.makeLatest(id, names)));
 }
 
 async function buildHere(services: Services, local: LocalCluster, request: BuildOptions): Promise<Map<string, string>> {

@@ -34,7 +34,7 @@ export async function chooseImages(
     namespace: objects.namespace,
     isForced: request.build === true,
     runningIds: new Set(running.values()),
-    keepsLatest: isRemoteRun,
+    keepsLatest: true,
     reporter,
   });
   // A new ID would change a service's revision, and so replace its pods.

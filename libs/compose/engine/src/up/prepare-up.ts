@@ -105,7 +105,7 @@ interface ImagePlan extends BuiltImages {
 /**
  * Converts the project, builds and reads its images, and checks that the cluster would accept the result.
  * With `dryRun`, it only converts and checks, with the images that are deployed.
- * @param checkDraft rejects to end the command before a build, because an upload becomes the latest version of its name
+ * @param checkDraft rejects to end the command before a build, which may take long
  */
 export async function prepareUp(
   session: Session,
