@@ -72,6 +72,7 @@ const shapes = {
     services: listOf(objectOf({ name: text, workload, dependencies, guests: optional(listOf(named)) })),
     objects: listOf(manifest),
     scheduled: optional(listOf(named)),
+    manualJobs: optional(texts),
     declared: texts,
     dependencies: mapOf(dependencies),
     pins: pairs,

@@ -1,6 +1,7 @@
 import { resources } from '#api';
 import { start, stop } from '../control/lifecycle';
 import { Shop } from '../engine.fixture';
+import { ShopOnServers } from '../servers.fixture';
 import { rollback } from './rollback';
 
 const nightly = (LEVEL: string, schedule = '0 3 * * *') => ({
@@ -75,4 +76,46 @@ it('refuses an invalid schedule, and a service that depends on a scheduled one',
   await expect(shop.up(project(nightly('first', 'nightly')))).rejects.toThrow('the schedule is invalid');
   const services = { report: nightly('first'), web: { image: 'web:1', depends_on: ['report'] } };
   await expect(shop.up({ services })).rejects.toThrow('web cannot depend on a service with a schedule');
+});
+
+describe('a job that changes', () => {
+  const scheduled = { image: 'report:1', environment: { LEVEL: 'a' }, triggers: { schedule: ['0 3 * * *'] } };
+  const manual = { ...scheduled, triggers: { manual: true } };
+  const asJob = (report: object) => ({ ...project(), jobs: { report } });
+  const asService = project({ image: 'report:1', environment: { LEVEL: 'a' }, restart: 'always' });
+  const listOwn = async () =>
+    (await shop.list()).filter((name) => name.includes('/report')).map((name) => name.split('/')[0]);
+
+  describe.each([
+    ['on a laptop', () => shop.useLocalImages([])],
+    ['on servers', () => void (shop = new ShopOnServers())],
+  ])('%s', (_, prepare) => {
+    const up = (file: { services: object }) => shop.up(file, { accept: ['unread-image:web', 'unread-image:report'] });
+    beforeEach(prepare);
+
+    it.each([
+      ['loses its schedule', asJob(scheduled), asJob(manual)],
+      ['loses its schedule and gets a profile', asJob(scheduled), asJob({ ...manual, profiles: ['tools'] })],
+      ['is deleted', asJob(scheduled), project()],
+      ['was a service, and has no schedule', asService, asJob(manual)],
+    ])('leaves nothing behind if it %s', async (_, before, after) => {
+      await up(before);
+      await up(after);
+      expect(await listOwn()).toEqual([]);
+    });
+
+    it('has one workload after it has become a service, and a job again', async () => {
+      await up(asJob(scheduled));
+      await up(asService);
+      expect(await shop.list('CronJob', 'Deployment')).toEqual(['deployment/report', 'deployment/web']);
+      await up(asJob(scheduled));
+      expect(await shop.list('CronJob', 'Deployment')).toEqual(['cronjob/report', 'deployment/web']);
+    });
+  });
+
+  it('keeps its former schedule in an up of another service', async () => {
+    await shop.up(asJob(scheduled));
+    await shop.up(asJob(manual), { named: ['web'] });
+    expect(await shop.list('CronJob')).toEqual(['cronjob/report']);
+  });
 });

@@ -28,6 +28,8 @@ export interface FilesContent {
   readonly objects: readonly Manifest[];
   /** The services of the CronJobs. */
   readonly scheduled?: readonly Pick<ServicePlan, 'name' | 'volumeCopy'>[];
+  /** The jobs without a schedule. Their workloads from earlier files are removed. */
+  readonly manualJobs?: readonly string[];
   /** The `objectId`s of other objects that stay. */
   readonly declared: readonly string[];
   /** The dependencies of all services of the files, also of those that are not selected. Names are labels. */

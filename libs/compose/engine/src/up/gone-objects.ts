@@ -1,21 +1,26 @@
 import { anonymousClaimName, objectId, type Plan, type Project } from '#compose';
 import { nameRisk, type Risk } from '#plans';
-import { isDeclared, selectRemovable, uses } from '../control/removal';
+import { findWorkload, isDeclared, selectRemovable, uses } from '../control/removal';
 import { hasPods, type LiveObject, type ProjectObjects, serviceOf, volumesByClaim } from '../state/project-objects';
 import { type FilesContent } from './files-content';
 import { memberNames, withGuests } from './up-flags';
 
-type Wanted = Pick<FilesContent, 'services' | 'scheduled' | 'objects' | 'dependencies' | 'flags'> & {
+type Wanted = Pick<FilesContent, 'services' | 'scheduled' | 'manualJobs' | 'objects' | 'dependencies' | 'flags'> & {
   readonly declared: Iterable<string>;
 };
 
 /** What the files no longer have. `run` removes nothing. */
 export function findGone(objects: ProjectObjects, wanted: Wanted, existing: readonly LiveObject[]): LiveObject[] {
-  const { services, dependencies, flags } = wanted;
+  const { services, scheduled = [], manualJobs = [], dependencies, flags } = wanted;
   if (flags.oneOff !== undefined) return [];
   const planned = [...wanted.objects, ...services.map(({ workload }) => workload)].map(objectId);
   const kept = new Set([...planned, ...wanted.declared]);
-  const project = { services: dependencies, selected: [...services, ...(wanted.scheduled ?? [])].flatMap(memberNames) };
+  // The objects of a manual job that has no workload are those of `run`.
+  const retired = flags.named.length > 0 ? [] : manualJobs.filter((name) => findWorkload(name, existing));
+  const project = {
+    services: dependencies,
+    selected: [...[...services, ...scheduled].flatMap(memberNames), ...retired],
+  };
   const scope = { objects, project, removesOrphans: flags.removeOrphans === true };
   return selectRemovable(scope, existing, (object) => object.kind === 'Pod' || kept.has(objectId(object)));
 }

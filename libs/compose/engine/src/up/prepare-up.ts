@@ -2,6 +2,7 @@
 import { type Deployment, resources } from '#api';
 import {
   isDeployed,
+  isManualJob,
   type Manifest,
   type Note,
   objectId,
@@ -129,7 +130,9 @@ export async function prepareUp(
   const project = withFlags(given, flags, pullsFirst);
   const request = { ...flags, leavesDeployed: flags.oneOff !== undefined && releases !== undefined };
   const dependencies = declaredDependencies(project);
-  const goneFrom = (plan: Plan): LiveObject[] => findGone(objects, { ...plan, dependencies, flags: request }, existing);
+  const manualJobs = Object.keys(project.services).filter((name) => isManualJob(project.services[name]));
+  const goneFrom = (plan: Plan): LiveObject[] =>
+    findGone(objects, { ...plan, manualJobs, dependencies, flags: request }, existing);
   const original = copy && openOriginal(objects, copy);
   const planner = new Planner({ ...facts, project, note, objects, original, request, findGone: goneFrom });
   const beforeBuild = (draft: Plan): Promise<void> =>
@@ -210,6 +213,7 @@ export async function prepareUp(
     services,
     objects: [...plan.objects, ...(request.oneOff === undefined ? cronJobs : [])],
     scheduled: scheduled.map(({ name, volumeCopy }) => ({ name, volumeCopy })),
+    manualJobs,
     declared: [...plan.declared],
     dependencies,
     pins: [...pins],
