@@ -10,6 +10,7 @@ import {
   type LiveObject,
   originAnnotation,
   ProjectObjects,
+  serviceOf,
   volumesByClaim,
 } from '../state/project-objects';
 import { describeProject, type Session } from '../state/session';
@@ -22,14 +23,14 @@ import {
   type WorkingDirectory,
 } from '../state/working-directory';
 import { findRoot, findWorktrees } from '../state/worktrees';
-import { formatServices, isDeclared, uses } from './removal';
+import { isDeclared, uses } from './removal';
 
 const MAX_COPY_NAME_LENGTH = 30;
 
 type Place = Pick<Session, 'objects' | 'copy' | 'source'>;
 
-/** Another directory. It is `unknown` if a version before 0.5.0 has written the object, and no worktree has its files. */
-type Owner = { readonly state: 'present' | 'gone'; readonly path: string } | { readonly state: 'unknown' };
+/** Another directory. It is `replaced` if it is gone, and a new one has its path. It is `unknown` if a version before 0.5.0 has written the object, and no worktree has its files. */
+type Owner = { readonly state: 'present' | 'gone' | 'replaced'; readonly path: string } | { readonly state: 'unknown' };
 
 interface Foreign {
   readonly object: LiveObject;
@@ -47,11 +48,19 @@ export function findTakeoverRisks(
   { removeOrphans = false }: { readonly removeOrphans?: boolean } = {},
 ): Risk[] {
   const workloads = owned.filter((one) => hasPods(one) && (removeOrphans || isDeclared(one, project)));
-  const foreign = selectForeign(place, [...selectDeclaredClaims(project, owned), ...workloads]);
+  const foreign = selectEndangered(place, [...selectDeclaredClaims(project, owned), ...workloads]);
   const safeWay = place.copy
     ? 'Another name after --copy gives this directory a copy of its own'
-    : `--copy ${suggestCopyName(project)} runs a copy beside them`;
-  return describeRisk(place, foreign, { volumes: 'use', services: 'replace' }, safeWay);
+    : `--copy ${suggestCopyName(project)} runs a separate copy`;
+  const { declared = [], orphans = [] } = Object.groupBy(foreign, ({ object }) =>
+    isClaim(object) || isDeclared(object, project) ? 'declared' : 'orphans',
+  );
+  const acts = [
+    describeAct('use the data of', declared, isClaim),
+    describeAct('replace', declared, hasPods),
+    describeAct('remove', orphans, hasPods),
+  ];
+  return describeRisk(place, foreign, acts, safeWay);
 }
 
 /** For a command that removes these workloads, and deletes or replaces the data of these claims. */
@@ -61,14 +70,30 @@ export function findDeletionRisks(
   verb: 'delete' | 'replace' = 'delete',
 ): Risk[] {
   const { objects, copy } = place;
-  const all = selectForeign(place, doomed);
+  const all = selectEndangered(place, doomed);
+  if (all.length === 0) return [];
   // The remains of a deleted directory are removed by name. With files that declare them, a script may take them for its own.
-  const isNamed =
-    all.length > 0 && (copy !== undefined || (objects.files === undefined && !declaresAny(place, doomed)));
+  const isNamed = copy
+    ? copy.directory !== objects.directory?.path
+    : objects.files === undefined && !declaresAny(place, doomed);
   const foreign = all.filter(({ owner }) => !isNamed || owner.state === 'present');
   const isPresent = foreign.some(({ owner }) => owner.state === 'present');
-  const safeWay = isPresent ? 'If you mean them, run the command in that directory' : undefined;
-  return describeRisk(place, foreign, { volumes: verb, services: 'remove' }, safeWay);
+  const safeWay = isPresent ? 'If you mean to, run the command in that directory' : undefined;
+  const acts = [describeAct(`${verb} the data of`, foreign, isClaim), describeAct('remove', foreign, hasPods)];
+  return describeRisk(place, foreign, acts, safeWay);
+}
+
+/**
+ * For a command that leaves these claims and workloads: a line for those of each other directory, and the rest.
+ * Advice on how to remove something is only for the rest.
+ */
+export function separateKept(place: Place, kept: readonly LiveObject[]): { lines: string[]; own: LiveObject[] } {
+  const foreign = selectForeign(place, kept);
+  const lines = [...Map.groupBy(foreign, ({ owner }) => describeOwner(owner))].map(([owner, some]) => {
+    const names = [nameObjects(some, hasPods), nameObjects(some, isClaim)].filter((one) => one !== undefined);
+    return `Kept ${names.join(' and ')} of ${owner}`;
+  });
+  return { lines, own: kept.filter((one) => !foreign.some(({ object }) => object === one)) };
 }
 
 /**
@@ -124,11 +149,15 @@ function selectDeclaredClaims(project: Project, owned: readonly LiveObject[]): L
   });
 }
 
+function selectEndangered(place: Place, affected: readonly LiveObject[]): Foreign[] {
+  return place.objects.directory?.mayTakeOver === true ? [] : selectForeign(place, affected);
+}
+
 /** Services count only while somebody may miss them, and only if the command has not named the project or the copy. */
 function selectForeign(place: Place, affected: readonly LiveObject[]): Foreign[] {
   const { objects, copy } = place;
   const here = objects.directory;
-  if (here === undefined || here.mayTakeOver) return [];
+  if (here === undefined) return [];
   const countsServices = copy === undefined && objects.files !== undefined;
   return affected
     .filter((object) => isClaim(object) || (countsServices && hasPods(object)))
@@ -147,7 +176,8 @@ function findOtherOwner({ objects, copy }: Place, here: WorkingDirectory, object
   const path = (recorded ? followDirectory(recorded) : findWorktreeWithFile(objects, here, object)) ?? ofCopy;
   if (path !== undefined)
     return objects.files === undefined && isNear(here, path) ? undefined : { state: 'present', path };
-  return recorded === undefined ? { state: 'unknown' } : { state: 'gone', path: recorded.path };
+  if (recorded === undefined) return { state: 'unknown' };
+  return { state: existsSync(recorded.path) ? 'replaced' : 'gone', path: recorded.path };
 }
 
 /** A command that names the project may run in a folder of its directory, or above it in the same worktree. */
@@ -175,29 +205,37 @@ function findWorktreeWithFile(objects: ProjectObjects, here: WorkingDirectory, o
 function describeRisk(
   place: Place,
   foreign: readonly Foreign[],
-  verbs: { readonly volumes: string; readonly services: string },
+  acts: readonly (string | undefined)[],
   safeWay: string | undefined,
 ): Risk[] {
   if (foreign.length === 0) return [];
-  const affected = foreign.map(({ object }) => object);
-  const claims = affected.filter(isClaim).map(({ metadata }) => metadata?.name);
-  const workloads = affected.filter(hasPods);
-  const acts = [
-    ...(claims.length > 0 ? [`${verbs.volumes} the data of the volumes ${claims.join(', ')}`] : []),
-    ...(workloads.length > 0 ? [`${verbs.services} the services ${formatServices(workloads)}`] : []),
-  ];
-  const owners = new Set(foreign.map(({ owner }) => describeOwner(owner)));
+  const owners = [...new Set(foreign.map(({ owner }) => describeOwner(owner)))].join(' and ');
+  const harm = `This would ${acts.filter((act) => act !== undefined).join(' and ')} of ${describeProject(place)}`;
   return [
     {
       name: nameRisk('other-directory', place.objects.namespace),
-      harm: `This would ${acts.join(' and ')}, which ${describeProject(place)} has from ${[...owners].join(' and ')}`,
+      harm: `${harm}. ${foreign.length === 1 ? 'It belongs' : 'They belong'} to ${owners}`,
       safeWay,
       flag: place.copy === undefined ? '--no-copy' : undefined,
     },
   ];
 }
 
+function describeAct(verb: string, foreign: readonly Foreign[], isOfKind: typeof isClaim): string | undefined {
+  const names = nameObjects(foreign, isOfKind);
+  return names && `${verb} ${names}`;
+}
+
+/** `the volume "data"`, `the services "db", "web"`. Undefined if there is none. */
+function nameObjects(foreign: readonly Foreign[], isOfKind: typeof isClaim): string | undefined {
+  const objects = foreign.map(({ object }) => object).filter(isOfKind);
+  if (objects.length === 0) return undefined;
+  const names = new Set(objects.map((one) => `"${isClaim(one) ? one.metadata?.name : serviceOf(one)}"`));
+  return `the ${objects.some(isClaim) ? 'volume' : 'service'}${names.size === 1 ? '' : 's'} ${[...names].join(', ')}`;
+}
+
 function describeOwner(owner: Owner): string {
-  if (owner.state === 'unknown') return 'another directory, or from this one before it was moved';
-  return `the directory ${owner.path}${owner.state === 'gone' ? ', which was moved or deleted' : ''}`;
+  if (owner.state === 'unknown') return 'another directory, or this one before it was moved';
+  if (owner.state === 'present') return `the directory ${owner.path}`;
+  return `${owner.state === 'replaced' ? 'an earlier directory at' : 'the directory'} ${owner.path}, which was moved or deleted`;
 }

@@ -1,4 +1,4 @@
-import { directoryLabel, labelValue, objectId, projectLabel } from '#compose';
+import { directoryLabel, labelValue, projectLabel } from '#compose';
 import { describeRelease, isFinished, type Removal } from '#compose/releases';
 import { type Deletion, nameRisk, type Plan, type PlanFlags, type Risk, runPlan } from '#plans';
 import { findDataAtRisk } from '../state/container-data';
@@ -9,8 +9,8 @@ import { listHistory } from '../state/records';
 import { deleteReleaseObjects, type LiveRelease } from '../state/release-objects';
 import { checkServiceNames } from '../state/replicas';
 import { describeClaimDeletions } from '../state/retained-data';
-import { describeProject, planDialog, type Session } from '../state/session';
-import { findDeletionRisks } from './directory-risks';
+import { describeProject, isProductionCluster, planDialog, type Session } from '../state/session';
+import { findDeletionRisks, separateKept } from './directory-risks';
 import { formatServices, isDeclared, selectClaims, uses } from './removal';
 import { findQueue, nameClaims, submitRemoval } from './removal-release';
 import { describeUse, divideProject, listNamespacePods, removeProject } from './remove-project';
@@ -125,10 +125,11 @@ function planDown(session: Session, facts: DownFacts): Plan {
     ...doomed.values(),
   ];
   const services = workloads.length === 0 ? 'no service' : `the services ${formatServices(workloads)}`;
+  const history = isProductionCluster(session.cluster) ? ' With its last service, a project loses its releases.' : '';
   return {
     kind: 'down',
     lines: [
-      `This removes ${services} of ${describeProject(session)}. With its last service, a project loses its releases.`,
+      `This removes ${services} of ${describeProject(session)}.${history}`,
       ...cancelled.map((release) => `It first cancels ${describeRelease(release)}.`),
     ],
     deletes,
@@ -155,8 +156,12 @@ async function applyDown(session: Session, facts: DownFacts, { volumes = false }
   }
   for (const [service, paths] of inContainers)
     reporter.say(`Deleted the data of ${service} in ${paths.join(', ')}, which was in its container and in no volume`);
-  if (removal.named.length === 0) reportKeptServices(session, staying);
-  await reportKeptClaims(session, facts, volumes);
+  const isOfAllServices = removal.named.length === 0;
+  const claims = (isOfAllServices ? owned.filter(isClaim) : facts.selected).filter((one) => !facts.doomed.has(one));
+  const { lines, own } = separateKept(session, [...(isOfAllServices ? staying : []), ...claims]);
+  for (const line of lines) reporter.say(reporter.escape(line));
+  reportKeptServices(session, own.filter(hasPods));
+  await reportKeptClaims(session, facts, own.filter(isClaim), volumes);
   if (await removeNamespaceIfEmpty(objects)) reporter.say(`Namespace ${objects.namespace} removed`);
 }
 
@@ -169,22 +174,22 @@ function reportKeptServices({ project, reporter }: Session, workloads: readonly 
 
 async function reportKeptClaims(
   { objects, reporter }: Session,
-  { removal, releases = [], owned, staying, selected, doomed }: DownFacts,
+  { releases = [], owned, staying, selected }: DownFacts,
+  claims: readonly LiveObject[],
   deletesVolumes: boolean,
 ): Promise<void> {
   const reportKept = (kept: readonly LiveObject[], reason: string): void => {
     if (kept.length > 0)
       reporter.say(`Kept the volumes ${kept.map(({ metadata }) => metadata?.name).join(', ')}${reason}`);
   };
-  if (removal.named.length === 0)
-    reportKept(
-      owned.filter((claim) => isClaim(claim) && !selected.some((one) => objectId(one) === objectId(claim))),
-      `, which are external, stand for directories, or are not mounted by these services; kubectl -n ${objects.namespace} delete pvc NAME deletes one`,
-    );
-  if (!deletesVolumes) return reportKept(selected, '; down --volumes deletes them');
-  const inUse = selected.filter((claim) => !doomed.has(claim));
-  const users = inUse.length === 0 ? [] : [...staying, ...(await listNamespacePods(objects))];
-  for (const claim of inUse) {
+  reportKept(
+    claims.filter((claim) => !selected.includes(claim)),
+    `, which are external, stand for directories, or are not mounted by these services; kubectl -n ${objects.namespace} delete pvc NAME deletes one`,
+  );
+  const meant = claims.filter((claim) => selected.includes(claim));
+  if (!deletesVolumes) return reportKept(meant, '; down --volumes deletes them');
+  const users = meant.length === 0 ? [] : [...staying, ...(await listNamespacePods(objects))];
+  for (const claim of meant) {
     const user = users.find((one) => uses(one, claim));
     const use = user === undefined ? 'was in use when this command began' : describeUse(user, objects.namespace);
     reporter.say(`Kept the volume ${claim.metadata?.name}, which ${use}`);

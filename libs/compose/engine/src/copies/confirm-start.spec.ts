@@ -15,6 +15,7 @@ import { describeWorkingDirectory } from './select-copy';
 
 interface Flags extends PlanFlags, Partial<Pick<ProjectOptions, 'projectName' | 'files'>> {
   readonly copy?: false;
+  readonly removeOrphans?: boolean;
   /** As version 0.4.0, which has recorded no directory. */
   readonly isOldVersion?: boolean;
 }
@@ -95,7 +96,7 @@ describe('a project that the first directory has started', () => {
 
   it('keeps its volumes safe after down', async () => {
     await down(open('first'), [], {});
-    await expectRefusal(() => upIn('second'), '--copy second runs a copy');
+    await expectRefusal(() => upIn('second'), '--copy second runs a separate copy');
     await expectRefusal(() => deleteIn('second'), 'add --no-copy');
   });
 
@@ -140,6 +141,9 @@ describe('a project that the first directory has started', () => {
     await upIn('second');
     await deleteIn('second');
     expect(await countClaims()).toBe(2);
+    expect(shop.lines.filter((line) => line.startsWith('Kept'))).toEqual([
+      expect.stringMatching(/^Kept the service "db" and the volumes .*"data".* of the directory .*first$/),
+    ]);
   });
 
   it('follows its directory when that is moved', async () => {
@@ -150,11 +154,35 @@ describe('a project that the first directory has started', () => {
     expect(await countClaims()).toBe(0);
   });
 
-  it('belongs to a new clone at the same path', async () => {
+  it.each([
+    ['empty/moved', 'empty/moved'],
+    ['empty/far/away', 'an earlier directory at'],
+  ])('is safe from a new clone at its path after a move to %s', async (target, owner) => {
+    mkdirSync(join(root, 'empty/far'));
+    renameSync(join(root, 'first'), join(root, target));
+    cpSync(join(root, 'second'), join(root, 'first'), { recursive: true });
+    await expectRefusal(() => deleteIn('first'), owner);
+    await expectRefusal(() => upIn('first'), owner);
+    await deleteIn(target);
+    expect(await countClaims()).toBe(0);
+  });
+
+  it('passes to a new clone at its path that accepts it once', async () => {
     rmSync(join(root, 'first'), { recursive: true });
     cpSync(join(root, 'second'), join(root, 'first'), { recursive: true });
+    await upIn('first', { copy: false });
     await deleteIn('first');
     expect(await countClaims()).toBe(0);
+  });
+
+  it('says that --remove-orphans would remove its services', async () => {
+    write('second', withoutData);
+    await expectRefusal(() => upIn('second', { removeOrphans: true }), 'would remove the service "db" of shop');
+  });
+
+  it('mentions no releases in the plan of down', async () => {
+    await deleteIn('first', { dryRun: true });
+    expect(shop.lines.join('\n')).toContain('This removes the services db of shop.\n');
   });
 
   it('passes to the first directory that accepts it once its own is gone', async () => {
@@ -176,7 +204,7 @@ describe('a project that the first directory has started', () => {
 it('keeps another directory from replacing services without volumes', async () => {
   for (const directory of ['first', 'second']) write(directory, withoutData);
   await upIn('first');
-  await expectRefusal(() => upIn('second'), 'replace the services web');
+  await expectRefusal(() => upIn('second'), 'replace the service "web" of shop. It belongs to');
 });
 
 it('recognizes the directory of a project of version 0.4.0, and replaces none of its pods', async () => {

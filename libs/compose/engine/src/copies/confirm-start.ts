@@ -19,7 +19,7 @@ export async function offerCopy(session: Session, project: Project, flags: Start
   if (risk === undefined) return undefined;
   const name = suggestCopyName(project);
   reporter.say(reporter.escape(`${risk.harm}.`));
-  return (await prompt.confirm?.(`Run a copy beside them instead, as with --copy ${name}?`)) ? name : undefined;
+  return (await prompt.confirm?.(`Run a separate copy instead, as with --copy ${name}?`)) ? name : undefined;
 }
 
 /**

@@ -30,9 +30,9 @@ export function identifyDirectory(path: string): DirectoryIdentity {
   return { path, id: stats?.birthtimeNs ? `${stats.ino}-${stats.birthtimeNs}` : undefined };
 }
 
-/** A new clone at the same path is the same directory, and so is one that was moved. */
+/** A directory that was moved is the same. A new one at its path is not, because the old one may still exist anywhere. */
 export function isSameDirectory(first: DirectoryIdentity, second: DirectoryIdentity): boolean {
-  return first.path === second.path || (first.id !== undefined && first.id === second.id);
+  return first.id !== undefined && second.id !== undefined ? first.id === second.id : first.path === second.path;
 }
 
 export function annotateDirectory(directory: DirectoryIdentity | undefined): Record<string, string> {
@@ -47,10 +47,21 @@ export function readDirectory({ metadata }: DeepReadonly<KubernetesObject>): Dir
 
 /** The directory's present path. Undefined if it is gone, or has moved far. */
 export function followDirectory(directory: DirectoryIdentity): string | undefined {
-  return existsSync(directory.path) ? directory.path : findMovedDirectory(directory);
+  return isInPlace(directory) ? directory.path : findMovedDirectory(directory);
 }
 
-/** Finds a directory whose path is gone, if one part of that path was renamed, or moved into a folder beside it. */
+export function isInPlace(directory: DirectoryIdentity): boolean {
+  return existsSync(directory.path) && isSameDirectory(directory, identifyDirectory(directory.path));
+}
+
+/** Finds a directory that is `path`, or one of the folders above it. */
+export function findDirectoryAbove(path: string, id: string | undefined): string | undefined {
+  if (id === undefined) return undefined;
+  if (identifyDirectory(path).id === id) return path;
+  return dirname(path) === path ? undefined : findDirectoryAbove(dirname(path), id);
+}
+
+/** Finds a directory that has left its path, if one part of that path was renamed, or moved into a folder beside it. */
 export function findMovedDirectory({ path, id }: DirectoryIdentity): string | undefined {
   if (id === undefined) return undefined;
   let parent = dirname(path);
