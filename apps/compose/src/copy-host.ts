@@ -11,7 +11,7 @@ export class LocalCopyHost implements CopyHost {
   constructor(private readonly directory: DataDirectory) {}
 
   async readRecords(): Promise<CopyRecord[]> {
-    return (await this.readFile()).map(followWorktree);
+    return (await this.readFile()).map((copy) => followWorktree(copy, process.cwd()));
   }
 
   /** A damaged file is an error, because a command would otherwise take the directory of a copy for that of the original. */

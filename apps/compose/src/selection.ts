@@ -1,6 +1,13 @@
 // Which project a command means: the one of its files, or a copy of it.
 import { objectName, type ProjectOptions, type Note } from '#compose';
-import { type CopyRecord, describeNewCopy, findCopy, namespaceOfCopy, ProjectObjects } from '#compose/engine';
+import {
+  type CopyRecord,
+  describeNewCopy,
+  findCopy,
+  findOriginal,
+  namespaceOfCopy,
+  ProjectObjects,
+} from '#compose/engine';
 import { systemClock, UserError } from '#machinery';
 import { findLocalCluster, withCluster } from './cluster';
 import { type ClusterOptions, projectOptionsOf } from './options';
@@ -8,6 +15,8 @@ import { type ClusterOptions, projectOptionsOf } from './options';
 export interface Selection {
   readonly source: ProjectOptions;
   readonly copy?: CopyRecord;
+  /** The namespace of the original, for `--no-copy` in the directory of a copy. */
+  readonly namespace?: string;
 }
 
 interface Purpose {
@@ -30,9 +39,11 @@ export async function selectProject(
       "--copy works only on a cluster of nestor up on this machine. On servers, a copy would take the original's domains and pause its database; " +
         'deploy with another --project-name instead, or restore a backup with nestor server backup restore --as',
     );
-  const known = host && findCopy(await host.readRecords(), source, options);
+  const records = (await host?.readRecords()) ?? [];
+  const known = findCopy(records, source, options);
   if (known !== undefined) return { source: { ...source, copy: known }, copy: known };
-  if (!name) return { source };
+  // A start with --no-copy gives the directory back to the project that its files name.
+  if (!name) return (starts ? undefined : findOriginal(records, source, options)) ?? { source };
   if (mustExist === true) throw new UserError(`this project has no copy ${name}; nestor compose ls lists the copies`);
   const flags = { copy: name, namespace };
   const copy = starts
@@ -43,6 +54,7 @@ export async function selectProject(
   return { source: { ...source, copy }, copy };
 }
 
-export function selectNamespace(project: string, { copy }: Selection, { namespace }: ClusterOptions): string {
-  return copy === undefined ? (namespace ?? objectName(project)) : namespaceOfCopy(copy);
+export function selectNamespace(project: string, selection: Selection, { namespace }: ClusterOptions): string {
+  if (selection.copy !== undefined) return namespaceOfCopy(selection.copy);
+  return namespace ?? selection.namespace ?? objectName(project);
 }

@@ -70,10 +70,13 @@ export function withStartedProject(
 
 async function adaptToCopy(session: engine.Session, project: Project, options: StartOptions): Promise<Project> {
   const { copy, cluster, objects, source } = session;
-  const host = cluster.local?.copies;
-  if (host === undefined || options.dryRun === true) return project;
+  const copies = cluster.local?.copies;
+  if (copies === undefined) return project;
+  // A dry run has the same refusals and ports as the real command.
+  const withoutWrites = { readRecords: () => copies.readRecords(), updateRecords: async () => undefined };
+  const host = options.dryRun === true ? withoutWrites : copies;
   if (copy === undefined) {
-    if (options.copy === false) await engine.releaseDirectory(host, session);
+    if (options.copy === false) await engine.releaseDirectory(host, session, options);
     return project;
   }
   await engine.recordCopy(host, copy, project, source);

@@ -12,7 +12,13 @@ export { withFreePorts } from './src/copies/free-ports';
 export { withCopies } from './src/copies/list-copies';
 export { recordCopy, releaseDirectory } from './src/copies/record-copy';
 export { downProjectOrCopy, pruneCopies } from './src/copies/remove-copies';
-export { describeNewCopy, describeWorkingDirectory, findCopy, followWorktree } from './src/copies/select-copy';
+export {
+  describeNewCopy,
+  describeWorkingDirectory,
+  findCopy,
+  findOriginal,
+  followWorktree,
+} from './src/copies/select-copy';
 export { copyFiles, type CopyOptions, parseCopy } from './src/files/cp';
 export { type ImportOptions, importVolumes } from './src/files/import-volumes';
 export { selectWatched, watch, type WatchEvent } from './src/files/watch';

@@ -77,7 +77,7 @@ describe('three worktrees of one project, without root', () => {
   });
 
   it("names --copy, and does not let a second worktree take the first one's data", async () => {
-    await expect(compose(fix, '-p', 'branches', 'up', '--yes')).rejects.toThrow('--copy fix runs a copy beside them');
+    await expect(compose(fix, '-p', 'branches', 'up', '--yes')).rejects.toThrow('--copy fix runs a separate copy');
   });
 
   it('gives each copy its own code, and the rows that the original had while it was written to', async () => {
@@ -170,8 +170,10 @@ describe('three worktrees of one project, without root', () => {
     expect(copy?.Size).toBeGreaterThan(10e6);
     expect(await composeJson(main, 'prune')).toEqual([]);
     rmSync(directory, { recursive: true });
-    await expect(compose(main, 'prune')).rejects.toThrow(/the copy feature .*add --yes/);
-    expect(await composeJson(main, 'prune', '--yes')).toEqual([{ project: 'branches', copy: 'feature', directory }]);
+    await expect(compose(main, 'prune', '--yes')).rejects.toThrow('add --accept moved-copy:branches--feature');
+    const prune = ['prune', '--accept', 'moved-copy:branches--feature'];
+    await expect(compose(main, ...prune)).rejects.toThrow(/the copy feature .*add --yes/);
+    expect(await composeJson(main, ...prune, '--yes')).toEqual([{ project: 'branches', copy: 'feature', directory }]);
     expect(await composeJson(main, 'ls')).toMatchObject([{ Namespace: 'branches', Status: 'running(2)' }]);
     await expectPages({ [main]: 'main: first,in branches' });
   });

@@ -31,6 +31,7 @@ export function addComposeCommands(root: Command): void {
   };
   withPlanOptions(addClusterOptions(compose.command('prune')))
     .description('remove the copies of projects whose directory is gone, with their volumes')
+    .addOption(acceptOption())
     .addOption(outputOption())
     .action(async (_, command: Command) => (await import('./lifecycle.js')).prune(optionsOf(command)));
   addUpAndDown(onCluster);

@@ -6,15 +6,17 @@ import { ignoring, jsonEquals, UserError } from '#machinery';
 import { type CopyHost, type CopyRecord, isSameCopy, namespaceOfCopy } from '../state/copy-host';
 import { type Session } from '../state/session';
 import { identifyDirectory } from '../state/working-directory';
-import { belongsTo, findCopy, findDirectory } from './select-copy';
+import { belongsTo, type CopyFlags, findDirectory, listOwningCopies } from './select-copy';
 import { locateInWorktree } from '../state/worktrees';
+
+type Records = Pick<CopyHost, 'readRecords' | 'updateRecords'>;
 
 /**
  * Records the copy with its images. A copy whose directory is gone moves to this one.
  * @throws UserError if it belongs to another directory, whose services or images this command would replace
  */
 export async function recordCopy(
-  host: CopyHost,
+  host: Records,
   copy: CopyRecord,
   project: Project,
   source: ProjectOptions,
@@ -54,14 +56,16 @@ export function checkCopyIsFree(copy: CopyRecord, directory: string): void {
  * For `--no-copy`: gives the directory back to the original.
  * @throws UserError while a copy that owns it exists, because both would mount the same files
  */
-export async function releaseDirectory(host: CopyHost, { source, objects }: Session): Promise<void> {
-  const copy = findCopy(await host.readRecords(), source, { namespace: objects.namespace });
-  if (copy === undefined) return;
-  const key = { namespace: '', name: namespaceOfCopy(copy) };
-  const namespace = await ignoring(objects.client.get(resources.namespaces, key), 'NotFound');
-  if (namespace !== undefined && namespace.metadata?.deletionTimestamp === undefined)
-    throw new UserError(
-      `this directory belongs to the copy ${copy.name}; start the original from another directory, or first delete the copy with "down --volumes --copy ${copy.name}"`,
-    );
-  await host.updateRecords((records) => records.filter((one) => !isSameCopy(one, copy)));
+export async function releaseDirectory(host: Records, { source, objects }: Session, flags: CopyFlags): Promise<void> {
+  const copies = listOwningCopies(await host.readRecords(), source, flags);
+  for (const copy of copies) {
+    const key = { namespace: '', name: namespaceOfCopy(copy) };
+    const namespace = await ignoring(objects.client.get(resources.namespaces, key), 'NotFound');
+    if (namespace !== undefined && namespace.metadata?.deletionTimestamp === undefined)
+      throw new UserError(
+        `this directory belongs to the copy ${copy.name}; start the original from another directory, or first delete the copy with "down --volumes --copy ${copy.name}"`,
+      );
+  }
+  if (copies.length > 0)
+    await host.updateRecords((records) => records.filter((one) => !copies.some((copy) => isSameCopy(one, copy))));
 }

@@ -1,13 +1,13 @@
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { resources } from '#api';
 import { UserError } from '#machinery';
-import { type PlanFlags, runPlan } from '#plans';
+import { nameRisk, type PlanFlags, type Risk, runPlan, selectUnaccepted } from '#plans';
+import { isPodTerminal } from '#pods';
 import { down, type DownOptions } from '../control/down';
 import { type CopyHost, type CopyRecord, isSameCopy, namespaceOfCopy } from '../state/copy-host';
 import { isClaim, ProjectObjects } from '../state/project-objects';
 import { planDialog, type Session } from '../state/session';
-
-const movedAdvice =
-  'To keep a copy whose directory was moved, first run nestor compose up --copy NAME in its new place';
 
 /** `down`. With `--volumes` for a whole copy, it removes all that the copy has: also volumes that no service mounts, and its images. */
 export async function downProjectOrCopy(
@@ -35,7 +35,7 @@ export async function downProjectOrCopy(
 
 /**
  * Removes the copies whose directory is gone, with their volumes. Resolves with them, also in a dry run.
- * @throws UserError without a terminal and without `yes`, because a directory that `mv` has moved far also seems to be gone
+ * @throws UserError without a terminal and without `yes`, and RisksNotAcceptedError for a copy whose directory may only have moved
  */
 export async function pruneCopies(
   session: Omit<Session, 'objects'>,
@@ -54,20 +54,27 @@ export async function pruneCopies(
   await runPlan(dialog, flags, {
     collect: async () => {
       gone = (await host.readRecords()).filter(isDirectoryGone);
-      if (lacksConsent && gone.length > 0)
-        throw new UserError(
-          `this would delete the data of ${gone.map(({ name, directory }) => `the copy ${name} (${directory})`).join(', ')}; add --yes to do so. ${movedAdvice}`,
-        );
-      return Promise.all(
-        gone.map(async (copy) => ({ copy, claims: (await open(copy).objects.owned()).filter(isClaim) })),
+      const copies = await Promise.all(
+        gone.map(async (copy) => {
+          const { objects } = open(copy);
+          const [owned, pods] = await Promise.all([objects.owned(), objects.list(resources.pods)]);
+          const isRunning = !pods.every(isPodTerminal);
+          const mayBeInUse = isRunning || (owned.some(isClaim) && !wasRemovedByGit(copy));
+          return { copy, claims: owned.filter(isClaim), risks: mayBeInUse ? [describeMoveRisk(copy, isRunning)] : [] };
+        }),
       );
+      const hasOpenRisk = copies.some(({ risks }) => selectUnaccepted(risks, flags.accept).length > 0);
+      if (lacksConsent && gone.length > 0 && !hasOpenRisk)
+        throw new UserError(
+          `this would delete the data of ${gone.map(({ name, directory }) => `the copy ${name} (${directory})`).join(', ')}; add --yes to do so`,
+        );
+      return copies;
     },
     plan: (copies) => ({
       kind: 'prune-copies',
       lines:
-        copies.length === 0
-          ? ['No copy has lost its directory.']
-          : [...copies.map(({ copy }) => describeRemoval(copy)), `${movedAdvice}.`],
+        copies.length === 0 ? ['No copy has lost its directory.'] : copies.map(({ copy }) => describeRemoval(copy)),
+      risks: copies.flatMap(({ risks }) => risks),
       deletes: copies.flatMap(({ copy, claims }) =>
         claims.map(({ metadata }) => ({
           what: `the volume ${metadata?.name} of the copy ${copy.name}, with its data`,
@@ -89,6 +96,23 @@ export async function pruneCopies(
 
 function describeRemoval({ name, project, directory }: CopyRecord): string {
   return `This removes the copy ${name} of ${project}, because ${directory} is gone.`;
+}
+
+/** A directory that `mv` has moved far looks like a deleted one. Only `git worktree remove` and `prune` leave a sign. */
+function wasRemovedByGit({ worktree }: CopyRecord): boolean {
+  // The worktree's folder is `worktrees/NAME` in the repository, which may itself have moved.
+  return (
+    worktree !== undefined && !existsSync(worktree.gitDirectory) && existsSync(dirname(dirname(worktree.gitDirectory)))
+  );
+}
+
+function describeMoveRisk(copy: CopyRecord, isRunning: boolean): Risk {
+  const { name, project, directory } = copy;
+  return {
+    name: nameRisk('moved-copy', namespaceOfCopy(copy)),
+    harm: `This would delete the ${isRunning ? 'running ' : ''}copy ${name} of ${project}, although ${directory} may only have been moved`,
+    safeWay: `If it was moved, first run nestor compose up --copy ${name} in its new place`,
+  };
 }
 
 /** Other errors than a missing path are thrown, because a directory that cannot be read may still be there. */

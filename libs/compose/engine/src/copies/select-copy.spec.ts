@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describeNewCopy, findCopy } from './select-copy';
+import { describeNewCopy, findCopy, findOriginal, listOwningCopies } from './select-copy';
 
 const root = realpathSync(mkdtempSync(join(tmpdir(), 'nestor-copies-')));
 const inDirectory = (path: string) => ({ cwd: join(root, path), env: {}, note: () => undefined });
@@ -61,6 +61,18 @@ it('means the original with --no-copy, and another project with --project-name',
   const records = [await createCopy('shop-fix')];
   expect(findCopy(records, inDirectory('shop-fix'), { copy: false })).toBeUndefined();
   expect(findCopy(records, { ...inDirectory('shop-fix'), projectName: 'other' }, {})).toBeUndefined();
+});
+
+it("means the original's name and namespace with --no-copy, although the copy's directory has another name", async () => {
+  const records = [await createCopy('shop-fix'), await createCopy('shop-fix', 'second')];
+  const flags = { copy: false } as const;
+  expect(findOriginal(records, inDirectory('shop-fix'), flags)).toMatchObject({
+    source: { projectName: 'shop', files: [join(root, 'shop-fix/compose.yaml')] },
+    namespace: 'shop',
+  });
+  expect(listOwningCopies(records, inDirectory('shop-fix'), flags)).toEqual(records);
+  expect(findOriginal(records, inDirectory('blog'), flags)).toBeUndefined();
+  expect(findOriginal(records, { ...inDirectory('shop-fix'), projectName: 'shop-fix' }, flags)).toBeUndefined();
 });
 
 it('does not choose between two copies in one directory', async () => {

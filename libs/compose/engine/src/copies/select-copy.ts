@@ -1,11 +1,18 @@
 // Decides whether a command means a project or one of its copies.
 import { existsSync, realpathSync } from 'node:fs';
+import { join } from 'node:path';
 import { ComposeError, locateDirectory, locateFiles, objectName, projectNameOf, type ProjectOptions } from '#compose';
 import { UserError } from '#machinery';
-import { type CopyRecord, namespaceOfCopy } from '../state/copy-host';
+import { type CopyRecord, namespaceOfCopy, type WorktreePlace } from '../state/copy-host';
 import { type ProjectObjects } from '../state/project-objects';
-import { findMovedDirectory, identifyDirectory, type WorkingDirectory } from '../state/working-directory';
-import { findWorktrees, locateInWorktree, resolvePlace } from '../state/worktrees';
+import {
+  findDirectoryAbove,
+  findMovedDirectory,
+  identifyDirectory,
+  isInPlace,
+  type WorkingDirectory,
+} from '../state/working-directory';
+import { findRoot, findWorktrees, locateInWorktree, resolvePlace } from '../state/worktrees';
 
 const MAX_NAMESPACE_LENGTH = 63;
 
@@ -52,6 +59,32 @@ export function findCopy(
   );
 }
 
+/** The copies that commands in the project's directory would mean without a flag. */
+export function listOwningCopies(
+  records: readonly CopyRecord[],
+  source: ProjectOptions,
+  { namespace }: CopyFlags,
+): CopyRecord[] {
+  return records.filter((one) => findCopy([one], source, { namespace }) !== undefined);
+}
+
+/**
+ * What `--no-copy` means in the directory of a copy, which may give the project another name than the original has.
+ * Undefined in other directories, and if the command names a project itself.
+ */
+export function findOriginal(
+  records: readonly CopyRecord[],
+  source: ProjectOptions,
+  flags: CopyFlags,
+): { source: ProjectOptions; namespace: string } | undefined {
+  const [copy] =
+    flags.copy === false && source.projectName === undefined ? listOwningCopies(records, source, flags) : [];
+  if (copy === undefined) return undefined;
+  // A name without files would select all that the project has, also the services and volumes of other files.
+  const files = locateFiles({ ...source, note: () => undefined });
+  return { source: { ...source, projectName: copy.project, files }, namespace: copy.originalNamespace };
+}
+
 /** Whether the directory is the copy's, or another one in its worktree, which may have further files of the project. */
 export function belongsTo({ directory: own, worktree }: CopyRecord, directory: string): boolean {
   const isSameWorktree = worktree !== undefined && worktree.gitDirectory === locateInWorktree(directory)?.gitDirectory;
@@ -91,15 +124,26 @@ export async function describeNewCopy(
   };
 }
 
-/** The record with its present directory, if that has moved. Commands there would otherwise mean the original, and `prune` would delete the copy. */
-export function followWorktree(copy: CopyRecord): CopyRecord {
-  if (existsSync(copy.directory)) return copy;
+/**
+ * The record with its present directory, if that has moved. Commands there would otherwise mean the original, and `prune` would delete the copy.
+ * @param cwd the real path of the shell's directory. From inside, a directory is found after a move of any distance
+ */
+export function followWorktree(copy: CopyRecord, cwd: string): CopyRecord {
+  const recorded = { path: copy.directory, id: copy.directoryId };
+  if (isInPlace(recorded)) return copy;
   const directory =
-    (copy.worktree && resolvePlace(copy.worktree)) ??
-    findMovedDirectory({ path: copy.directory, id: copy.directoryId });
+    findDirectoryAbove(cwd, recorded.id) ??
+    findMovedDirectory(recorded) ??
+    (copy.worktree && (resolvePlace(copy.worktree) ?? findInWorktreeOf(cwd, copy.worktree)));
   if (directory === undefined) return copy;
   const name = unlessInvalid(() => projectNameOf({ cwd: directory, env: {}, note: () => undefined }));
   return { ...copy, directory, projectNames: [...new Set([...copy.projectNames, name ?? copy.project])] };
+}
+
+/** After `mv`, git no longer knows where a worktree is, but the worktree still names its repository. */
+function findInWorktreeOf(cwd: string, { gitDirectory, path }: WorktreePlace): string | undefined {
+  const root = locateInWorktree(cwd)?.gitDirectory === gitDirectory ? findRoot(cwd) : undefined;
+  return root !== undefined && existsSync(join(root, path)) ? join(root, path) : undefined;
 }
 
 async function findStarted(
