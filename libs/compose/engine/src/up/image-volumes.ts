@@ -25,7 +25,8 @@ export interface ImageVolumes {
 interface ImageVolumesRequest {
   readonly project: Project;
   readonly objects: ProjectObjects;
-  readonly copier: VolumeCopier;
+  /** Pulls the missing images. A dry run has none, and learns nothing about them. */
+  readonly copier?: VolumeCopier;
   /** Overrides `pull_policy`. */
   readonly pull?: keyof typeof pullPolicies;
 }
@@ -57,8 +58,10 @@ export async function findImageVolumes(
     const imagePullPolicy = pull === undefined ? container.imagePullPolicy : pullPolicies[pull];
     const containers = pullPod.spec?.containers.map((one) => ({ ...one, imagePullPolicy })) ?? [];
     const pod = { ...pullPod, spec: { ...pullPod.spec, containers } };
-    const present = imagePullPolicy === 'Always' && build === undefined ? undefined : await read(container.image);
-    const image = present ?? (await copier.run(name, pod).then(() => images.inspect(container.image ?? '')));
+    const pullsAgain = copier !== undefined && imagePullPolicy === 'Always' && build === undefined;
+    const present = pullsAgain ? undefined : await read(container.image);
+    if (present === undefined && copier === undefined) return;
+    const image = present ?? (await copier?.run(name, pod).then(() => images.inspect(container.image ?? '')));
     if (image === undefined) return void found.unread.set(container.image ?? '', 'it is on another machine');
     const paths = unmountedPaths(image.volumes, container, images);
     const service = project.services[name] ?? {};
