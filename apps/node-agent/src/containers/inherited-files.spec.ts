@@ -62,6 +62,23 @@ it('gives the files of a deleted pod to one successor, which may arrive at once'
   expect(['first', 'second'].flatMap((name) => findPredecessor(name) ?? [])).toEqual([id]);
 });
 
+it('gives each replica the files of the replica with its number, in whatever order they arrive', async () => {
+  const ends = ['c', 'a', 'd', 'b'];
+  for (const end of ends) addPod(`old-${end}`, { revision: 'a', ...leaving });
+  await harness.run(100);
+  const containers = [...harness.runtime.containers.values()];
+  const ids = ends.map((end) => containers.find(({ pod }) => pod.name === `old-${end}`)?.id);
+  for (const { name } of containers) harness.runtime.exit(name);
+  await harness.run(100);
+  for (const end of ends) harness.cluster.remove(resources.pods, `default/old-${end}`);
+  for (const end of ends.toReversed()) {
+    addPod(`new-${end}`, { revision: 'a' });
+    await harness.run(30);
+  }
+  await harness.run(100);
+  expect(ends.map((end) => findPredecessor(`new-${end}`))).toEqual(ids);
+});
+
 it('gives them to no pod of another revision or namespace, and removes them after ten minutes', async () => {
   await replace(leaving);
   addPod('recreated', { revision: 'b' });

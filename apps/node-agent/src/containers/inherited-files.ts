@@ -2,7 +2,7 @@
 // the files of the old one under a name that says which container inherits them.
 import { createHash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
-import { type Clock } from '#machinery';
+import { type Clock, compareText, pollUntil } from '#machinery';
 import { addressKeyAnnotation, isPodTerminal, leaveFilesAnnotation, restartAnnotation } from '#pods';
 import { type ContainerRuntime, type ContainerStatus } from '#runtime';
 import { type Logger } from '#telemetry';
@@ -14,6 +14,8 @@ type ContainerSpec = Pick<PodContainer['spec'], 'name' | 'image'>;
 
 /** How long files wait for an heir, as after an interrupted `compose start`. A pod whose files cannot be saved waits as long for its removal. */
 const PATIENCE_MS = 600_000;
+/** How long a replica waits for the others, which their controller creates one after another. */
+const SIBLING_WAIT = { timeoutMs: 3000, intervalMs: 20 };
 
 /** Passes the files of stopped containers to their successors, and removes the files that nobody inherits. */
 @Injectable()
@@ -69,10 +71,17 @@ export class InheritedFiles {
     for (const { current, isDeleted } of this.pods.all())
       if (isDeleted && identities.includes(findSuccessor(current) ?? '')) await this.leaveToSuccessor(current);
     const names = await this.list();
-    const uid = uidOf(pod);
-    const name = selectInherited(names, pod, container).find((one) => (this.reservations.get(one) ?? uid) === uid);
-    if (name !== undefined) this.reservations.set(name, uid);
-    return name;
+    for (const identity of names.length === 0 ? [] : identities) {
+      const left = names.filter((name) => name.startsWith(digestHeir(identity, container)));
+      const findOwn = () => left.find((name) => this.reservations.get(name) === uidOf(pod));
+      const listFree = () => left.filter((name) => !this.reservations.has(name)).toSorted(compareText);
+      const listHeirs = () => this.listHeirs(identity, pod, container);
+      const isSettled = () => findOwn() !== undefined || listFree().length === 0;
+      await pollUntil(this.clock, SIBLING_WAIT, () => isSettled() || listHeirs().length >= listFree().length);
+      if (!isSettled()) this.distribute(listFree(), listHeirs());
+      if (findOwn() !== undefined) return findOwn();
+    }
+    return undefined;
   }
 
   forget(uid: string): void {
@@ -95,12 +104,36 @@ export class InheritedFiles {
       if (now - since >= PATIENCE_MS) await this.runtime.savedFiles?.remove(name);
   }
 
+  /** `pod`, and the other pods with this identity that still wait for the files of this container. */
+  private listHeirs(identity: string, pod: PodObject, container: ContainerSpec): PodObject[] {
+    const prefix = digestHeir(identity, container);
+    const served = [...this.reservations].flatMap(([name, holder]) => (name.startsWith(prefix) ? holder : []));
+    const others = this.pods
+      .all()
+      .flatMap(({ current, isDeleted }) =>
+        isDeleted || [uidOf(pod), ...served].includes(uidOf(current)) ? [] : current,
+      )
+      .filter((one) => listIdentities(one).includes(identity))
+      .filter((one) => listUnstarted(one).some((spec) => digestHeir(identity, spec) === prefix));
+    return [pod, ...others];
+  }
+
+  /** The oldest heir gets the files of the oldest pod, so each replica of `compose exec --index` keeps its own. */
+  private distribute(names: readonly string[], heirs: readonly PodObject[]): void {
+    const ordered = heirs.toSorted((a, b) => compareText(formatRank(a), formatRank(b)));
+    for (const [index, heir] of ordered.slice(0, names.length).entries())
+      this.reservations.set(names[index]!, uidOf(heir));
+  }
+
   private async save(pod: PodObject, heir: string, containers: readonly ContainerStatus[]): Promise<void> {
     for (const { spec, kind } of containersOf(pod)) {
       const ended = containers.filter(({ name, state }) => name === spec.name && state === 'exited');
       const [latest] = ended.toSorted((a, b) => b.attempt - a.attempt);
       if (latest === undefined || kind === 'init' || kind === 'ephemeral') continue;
-      await this.runtime.savedFiles?.save(latest.id, `${digestHeir(heir, spec)}-${digest(latest.id)}`);
+      await this.runtime.savedFiles?.save(
+        latest.id,
+        `${digestHeir(heir, spec)}-${formatRank(pod)}-${digest(latest.id)}`,
+      );
       this.saveCount += 1;
       this.mayHaveFiles = true;
     }
@@ -140,6 +173,11 @@ function listUnstarted(pod: PodObject): ContainerSpec[] {
   const started = statuses.filter(({ state }) => state?.running ?? state?.terminated).map(({ name }) => name);
   const specs = isPodTerminal(pod) ? [] : containersOf(pod).map(({ spec }) => spec);
   return specs.filter(({ name }) => !started.includes(name));
+}
+
+/** Sorts as Compose numbers replicas: by age, and then by the random end of the name. It fits into an image's tag. */
+function formatRank({ metadata }: PodObject): string {
+  return `${metadata?.creationTimestamp?.replaceAll(/\D/g, '')}-${metadata?.name?.slice(-16)}`;
 }
 
 function digestHeir(identity: string, { name, image }: ContainerSpec): string {

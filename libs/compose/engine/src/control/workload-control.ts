@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { type Deployment, type DeploymentSpec, type Job, type JobSpec, type PodSpec, resources } from '#api';
 import { type Manifest, roleLabel } from '#compose';
 import { workloadAnnotations } from '#compose/releases';
-import { ignoring, isConditionTrue, jsonEquals } from '#machinery';
+import { compareText, ignoring, isConditionTrue, jsonEquals } from '#machinery';
 import { deadlineGraceAnnotation, isPodTerminal, leaveFilesAnnotation, signalAnnotation } from '#pods';
 import { splitByService } from '../state/pod-members';
 import { type LivePod, podStateOf } from '../state/pod-state';
@@ -26,6 +26,11 @@ export interface StopOptions {
 
 export function isStopped({ metadata }: LiveObject): boolean {
   return metadata?.annotations?.[stoppedKey] !== undefined;
+}
+
+/** The replicas that a stopped Deployment had. 0 for other kinds. */
+export function countStoppedReplicas({ metadata }: LiveObject): number {
+  return Number(metadata?.annotations?.[stoppedKey]);
 }
 
 /**
@@ -184,7 +189,7 @@ export async function startWorkload(objects: ProjectObjects, workload: LiveWorkl
     await objects.remove(exited);
     return exited.length > 0;
   }
-  const replicas = Number(workload.metadata?.annotations?.[stoppedKey]);
+  const replicas = countStoppedReplicas(workload);
   await leaveFiles(objects, pods, replicas);
   await objects.remove(pods);
   const spec = workload.kind === 'Deployment' ? { paused: null, replicas } : markDaemonSet(workload, null);
@@ -195,15 +200,18 @@ export async function startWorkload(objects: ProjectObjects, workload: LiveWorkl
 /**
  * Lets the next pods of the same revision inherit the files of the newest `count` pods, once these are deleted. A recreated service has
  * another revision, and so starts from its image. On servers nothing is inherited, because a release must run exactly its images.
+ * @param heirCount if it is smaller than `count`, the replicas with the highest numbers go, as in Docker
  */
 export async function leaveFiles(
   objects: ProjectObjects,
   pods: readonly (LivePod & LiveObject)[],
   count: number,
+  heirCount = count,
 ): Promise<void> {
   if (objects.directory === undefined) return;
   const annotations = { [leaveFilesAnnotation]: revisionAnnotation };
-  for (const pod of pods.toSorted((a, b) => createdAt(b) - createdAt(a)).slice(0, count))
+  const byAge = pods.toSorted((a, b) => createdAt(a) - createdAt(b) || compareText(a.metadata?.name, b.metadata?.name));
+  for (const pod of byAge.slice(Math.max(0, pods.length - count)).slice(0, heirCount))
     await objects.patch(pod, { metadata: { annotations } });
 }
 

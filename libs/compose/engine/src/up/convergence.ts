@@ -15,6 +15,7 @@ import { addressKeyAnnotation, restartAnnotation, runOnceAnnotation } from '#pod
 import { nameDomainPort } from '../control/handover';
 import { adaptHooks, withoutPreStart } from '../control/hooks';
 import {
+  countStoppedReplicas,
   hasExited,
   hasExitedReplica,
   isRunningJob,
@@ -167,7 +168,7 @@ export class Convergence {
     }
     if (isStopped(live) && live.kind === 'Deployment') {
       const pods = await listPods(objects, live);
-      await leaveFiles(objects, pods, (workload as Deployment).spec?.replicas ?? 1);
+      await leaveFiles(objects, pods, countStoppedReplicas(live), (workload as Deployment).spec?.replicas ?? 1);
       await objects.remove(pods);
       const started = await this.withNewPods(service, live);
       // The files go to pods of the same revision.
