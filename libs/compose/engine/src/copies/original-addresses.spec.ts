@@ -27,6 +27,12 @@ it.each(['http://api:80', 'localhost:80', '0.0.0.0:8080', 'http://api.fix.shop.l
   },
 );
 
+it.each(['pre_start', 'post_start', 'pre_stop'])('finds the address in a variable of a %s hook', (key) => {
+  const hook = { command: ['migrate'], environment: { URL: 'http://web.shop.localhost' } };
+  const project = load(JSON.stringify({ services: { web: { image: 'web', [key]: [hook] } } }));
+  expect(findOriginalAddresses(project, copy, [])).toMatchObject([{ name: 'original-address:web.URL' }]);
+});
+
 it('does not ask again for an address that the copy already has', () => {
   const content = file('http://localhost:8080');
   const { objects, services } = convert(content);

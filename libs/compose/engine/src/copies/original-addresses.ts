@@ -1,6 +1,6 @@
 // A copy gets other ports and names than its original, but its variables are not rewritten.
 import { type Secret } from '#api';
-import { objectName, type Project } from '#compose';
+import { objectName, type Project, type Service } from '#compose';
 import { nameRisk, type Risk } from '#plans';
 import { findWorkload, uses } from '../control/removal';
 import { type CopyRecord } from '../state/copy-host';
@@ -17,9 +17,9 @@ const portOfMachine =
  * @param project with the published ports of its files
  */
 export function findOriginalAddresses(project: Project, copy: CopyRecord, owned: readonly LiveObject[]): Risk[] {
-  return project.selected.flatMap((service) => {
+  const risks = project.selected.flatMap((service) => {
     const deployed = listDeployedValues(service, owned);
-    return Object.entries(project.services[service]?.environment ?? {}).flatMap(([variable, value]) => {
+    return listVariables(project.services[service]).flatMap(([variable, value]) => {
       const address = value && findAddress(value, project, copy.originalNamespace);
       if (!address || deployed.some((one) => one.includes(address))) return [];
       return {
@@ -29,6 +29,15 @@ export function findOriginalAddresses(project: Project, copy: CopyRecord, owned:
       };
     });
   });
+  return [...new Map(risks.map((risk) => [risk.harm, risk])).values()];
+}
+
+/** The variables of a service and of all its hooks. */
+function listVariables(service: Service = {}) {
+  const { pre_start: preStart = [], post_start: postStart = [], pre_stop: preStop = [] } = service;
+  return [service, ...preStart, ...postStart, ...preStop].flatMap(({ environment = {} }) =>
+    Object.entries(environment),
+  );
 }
 
 function findAddress(value: string, project: Project, namespace: string): string | undefined {
@@ -51,7 +60,10 @@ function listDeployedValues(service: string, owned: readonly LiveObject[]): stri
   if (workload === undefined) return [];
   const secrets = owned.filter((one) => one.kind === 'Secret' && uses(workload, one)) as Secret[];
   return [
-    ...containersOf(asJob(workload).spec?.template).flatMap(({ env = [] }) => env.map(({ value = '' }) => value)),
+    ...containersOf(asJob(workload).spec?.template).flatMap(({ env = [], lifecycle = {} }) => [
+      ...env.map(({ value = '' }) => value),
+      JSON.stringify(lifecycle),
+    ]),
     ...secrets.flatMap(({ data = {} }) => Object.values(data).map((one) => Buffer.from(one, 'base64').toString())),
   ];
 }

@@ -89,6 +89,18 @@ it.each([
   });
 });
 
+it("makes one risk of a path that a service's pre_start hooks share, and refuses a database there", () => {
+  const find = (environment: object) => {
+    const hook = { command: ['migrate'], volumes: ['/srv/shared:/shared'], environment };
+    return withFiles(JSON.stringify({ services: { web: { image: 'web', pre_start: [hook, hook] } } }), (directory) => {
+      const project = loadProject({ cwd: directory, env: {}, note: () => undefined });
+      return findSharedFiles(project, { ...names, directory, ownsDirectory: true }, []);
+    });
+  };
+  expect(find({})).toMatchObject([{ name: 'shared-files:web/shared' }]);
+  expect(() => find({ PGDATA: '/shared' })).toThrow('would write to the data of the original');
+});
+
 it('says that a data directory of its own starts without the data', () => {
   expect(check('file', ['/data'], true)).toEqual([expect.stringContaining('gets no data from the original')]);
 });

@@ -34,21 +34,32 @@ interface SharedFilesCheck {
   readonly note: Note;
 }
 
-/** The writable paths that the copy would share with its original. A path that the copy already writes to was accepted before. */
+/**
+ * The writable paths that the copy would share with its original. A path that the copy already writes to was accepted before.
+ * A `pre_start` hook that has run leaves no container, so its paths count each time.
+ */
 export function findSharedFiles(project: Project, copy: CopyRecord, owned: readonly LiveObject[]): Risk[] {
   const accepted = owned.filter(hasPods).flatMap(listWritableSources);
-  return project.selected.flatMap((service) =>
-    (project.services[service]?.volumes ?? []).flatMap((mount) => {
+  const risks = project.selected.flatMap((service) =>
+    listMounts(project.services[service]).flatMap(({ mount, environment }) => {
       const source = mount.read_only === true ? undefined : findSource(project, mount);
       if (source === undefined || !isShared(project, copy, source) || accepted.includes(source)) return [];
       // No flag allows a shared database, so it must not be offered as a risk.
-      if (mountsDatabase(project, service, source, mount.target)) throw refuseDatabase(project, service, source);
+      if (mountsDatabase(project, environment, source, mount.target)) throw refuseDatabase(project, service, source);
       return {
         name: nameRisk('shared-files', `${service}${mount.target}`),
         harm: `${service} of the copy could change the original's files in ${source}`,
         safeWay: 'Mount them read-only, use a named volume, or start the copy in another worktree with a relative path',
       };
     }),
+  );
+  return [...new Map(risks.map((risk) => [`${risk.name} ${risk.harm}`, risk])).values()];
+}
+
+/** The mounts of a service and of its `pre_start` hooks, each with the variables of its container. */
+function listMounts(service: Service = {}) {
+  return [service, ...(service.pre_start ?? [])].flatMap(({ volumes = [], environment }) =>
+    volumes.map((mount) => ({ mount, environment: { ...service.environment, ...environment } })),
   );
 }
 
@@ -108,6 +119,7 @@ export function checkSharedFiles(
 ): void {
   for (const { name, container, workload } of services) {
     const context = new ServiceContext({ project, note, target: { namespace: '', isManaged: true } }, name);
+    const { environment } = project.services[name] ?? {};
     const dataPaths = (imageVolumes.get(name) ?? []).map((path) => posix.resolve('/', path));
     for (const { name: volumeName, mountPath, readOnly } of container.volumeMounts ?? []) {
       const volume = workload.spec?.template.spec?.volumes?.find((one) => one.name === volumeName);
@@ -115,7 +127,7 @@ export function checkSharedFiles(
       if (source === undefined || readOnly === true || volume?.hostPath?.type === 'Socket') continue;
       // Since PostgreSQL 18, the VOLUME is the parent of the directory that Compose files mount.
       const hasData = dataPaths.some((path) => [path, `${path}/data`].includes(mountPath));
-      if (isShared(project, copy, source) && (hasData || mountsDatabase(project, name, source, mountPath)))
+      if (isShared(project, copy, source) && (hasData || mountsDatabase(project, environment, source, mountPath)))
         throw refuseDatabase(project, name, source);
       if (isNew && hasData) context.note('volumes', `${source} is not a volume, so it gets no data from the original`);
     }
@@ -128,9 +140,14 @@ function followLinks(path: string): string {
   return dirname(path) === path ? path : join(followLinks(dirname(path)), basename(path));
 }
 
-function mountsDatabase({ services, directory }: Project, name: string, source: string, mountPath: string): boolean {
+function mountsDatabase(
+  { directory }: Project,
+  environment: Service['environment'],
+  source: string,
+  mountPath: string,
+): boolean {
   const isInMount = (path: string): boolean => path === mountPath || path.startsWith(`${mountPath}/`);
-  const { PGDATA: postgresData, ...variables } = services[name]?.environment ?? {};
+  const { PGDATA: postgresData, ...variables } = environment ?? {};
   if (postgresData && isInMount(postgresData)) return true;
   const namedPaths = Object.values(variables).flatMap((value) =>
     value && isInMount(value) ? [join(source, posix.relative(mountPath, value))] : [],
