@@ -4,11 +4,11 @@ import { randomUUID } from 'node:crypto';
 import { type Deployment, type DeploymentSpec, type Job, type JobSpec, type PodSpec, resources } from '#api';
 import { type Manifest, roleLabel } from '#compose';
 import { workloadAnnotations } from '#compose/releases';
-import { compareText, ignoring, isConditionTrue, jsonEquals } from '#machinery';
-import { deadlineGraceAnnotation, isPodTerminal, leaveFilesAnnotation, signalAnnotation } from '#pods';
+import { compareText, ignoring, isConditionTrue, jsonEquals, pollUntil, UserError } from '#machinery';
+import { deadlineGraceAnnotation, hasStaleStatus, isPodTerminal, leaveFilesAnnotation, signalAnnotation } from '#pods';
 import { splitByService } from '../state/pod-members';
 import { type LivePod, podStateOf } from '../state/pod-state';
-import { type LiveObject, type ProjectObjects, shownName } from '../state/project-objects';
+import { type LiveObject, POLL_MS, type ProjectObjects, serviceOf, shownName } from '../state/project-objects';
 import { pinImages, syncedAnnotation } from '../state/revisions';
 import { type LiveWorkload, revisionAnnotation, selectPods } from '../state/service-state';
 
@@ -17,6 +17,9 @@ const stoppedKey = 'compose.nestor.dev/stopped';
 
 /** On a Job: see `withdrawJob`. */
 const withdrawnKey = workloadAnnotations.withdrawn;
+
+/** A laptop that wakes up needs a moment for its node's next heartbeat. */
+const SILENT_NODE_WAIT = { timeoutMs: 20_000, intervalMs: POLL_MS };
 
 export interface StopOptions {
   /** Seconds until SIGKILL. Default: `stop_grace_period`. */
@@ -70,6 +73,25 @@ export async function listPods(objects: ProjectObjects, workload: LiveWorkload):
   return selectPods(workload, await objects.list(resources.pods)).map((pod) => ({ ...pod, kind: 'Pod' }));
 }
 
+/**
+ * `listPods`. On a cluster of `nestor up`, it rejects with `UserError` if the node of one of them stays silent, because no command can then
+ * tell whether the service runs. On servers, other machines take such pods over.
+ */
+async function listKnownPods(objects: ProjectObjects, workload: LiveWorkload): Promise<(LivePod & LiveObject)[]> {
+  let pods: (LivePod & LiveObject)[] = [];
+  const isUnknown = (pod: LivePod): boolean =>
+    objects.directory !== undefined && !pod.metadata?.deletionTimestamp && !hasExited(pod) && hasStaleStatus(pod);
+  await pollUntil(objects.clock, SILENT_NODE_WAIT, async () => {
+    pods = await listPods(objects, workload);
+    return !pods.some(isUnknown);
+  });
+  const unknown = pods.find(isUnknown);
+  if (unknown === undefined) return pods;
+  throw new UserError(
+    `the state of the service ${serviceOf(workload)} is unknown, because its node ${unknown.spec?.nodeName} does not respond; see nestor status`,
+  );
+}
+
 /** Docker removes the newest containers, so clients keep the addresses that they know. A ReplicaSet compares ages only roughly. */
 export async function keepOldestPods(objects: ProjectObjects, workload: LiveWorkload, count: number): Promise<void> {
   if (count >= ((workload.spec as Deployment['spec'])?.replicas ?? 0)) return;
@@ -97,6 +119,7 @@ export async function stopWorkload(
   options: StopOptions,
 ): Promise<void> {
   const { kind, spec } = workload;
+  await listKnownPods(objects, workload);
   const waitForEnd = () =>
     objects.waitUntil(shownName(workload), 'stopped', async () =>
       (await listPods(objects, workload)).every(isPodTerminal),
@@ -169,7 +192,7 @@ async function endPods(
 
 /** Starts the replicas that are stopped or have exited, with the settings that they had. Resolves with whether it started any. */
 export async function startWorkload(objects: ProjectObjects, workload: LiveWorkload): Promise<boolean> {
-  const pods = await listPods(objects, workload);
+  const pods = await listKnownPods(objects, workload);
   if (workload.kind === 'Job') {
     const isFinished = ['Complete', 'Failed'].some((type) => isConditionTrue((workload as Job).status, type));
     const hasEnded = isStopped(workload) || isFinished || (pods.length > 0 && pods.every(hasExited));
