@@ -6,12 +6,13 @@ import { type PlanFlags, RisksNotAcceptedError } from '#plans';
 import { down } from '../control/down';
 import { rm } from '../control/lifecycle';
 import { Shop } from '../engine.fixture';
+import { confirmUp } from '../release/confirm-up';
 import { up } from '../release/up';
 import { type CopyHost } from '../state/copy-host';
 import { ProjectObjects } from '../state/project-objects';
 import { findProject, type Session } from '../state/session';
 import { confirmStart, offerCopy } from './confirm-start';
-import { describeWorkingDirectory } from './select-copy';
+import { describeNewCopy, describeWorkingDirectory } from './select-copy';
 
 interface Flags extends PlanFlags, Partial<Pick<ProjectOptions, 'projectName' | 'files'>> {
   readonly copy?: false;
@@ -139,6 +140,7 @@ describe('a project that the first directory has started', () => {
   it('asks nothing if another directory adds other services', async () => {
     write('second', withoutData);
     await upIn('second');
+    expect(shop.lines.join()).not.toContain('--remove-orphans');
     await deleteIn('second');
     expect(await countClaims()).toBe(2);
     expect(shop.lines.filter((line) => line.startsWith('Kept'))).toEqual([
@@ -198,6 +200,43 @@ describe('a project that the first directory has started', () => {
     rmSync(join(root, 'first'), { recursive: true });
     await deleteIn('empty', { projectName: 'shop' });
     expect(await countClaims()).toBe(0);
+  });
+});
+
+describe('a dry run of up', () => {
+  async function preview(session: Session): Promise<string> {
+    shop.api.takeWrites();
+    const request = { waitTimeout: 60, named: [], dryRun: true };
+    await confirmUp(session, loadProject(session.source), request, () => Promise.reject(new Error('it has started')));
+    return shop.lines.join('\n');
+  }
+
+  beforeEach(async () => {
+    write('first', { ...withDatabase, services: { db, ...withoutData.services } });
+    await upIn('first');
+  });
+
+  it('shows which services would be replaced, and pulls no missing image', async () => {
+    write('first', { ...withDatabase, services: { db: { ...db, image: 'db:2' }, ...withoutData.services } });
+    const session = open('first');
+    const images = await session.cluster.local!.openImages();
+    const inspect: typeof images.inspect = async (image) => (image === 'db:2' ? undefined : images.inspect(image));
+    const local = { ...session.cluster.local!, openImages: async () => ({ ...images, inspect }) };
+    const plan = await preview({ ...session, cluster: { ...session.cluster, local } });
+    expect(plan).toMatch(/db is replaced with db:2 instead of db.*\n {2}web is unchanged/);
+    expect(plan).not.toContain('Risks');
+    expect(shop.api.takeWrites()).toEqual([]);
+  });
+
+  it('names a new copy, its namespace, and the pause of the original', async () => {
+    const session = open('second');
+    const copy = await describeNewCopy(session.source, { copy: 'fix' });
+    const { client, clock, files, directory } = session.objects;
+    const objects = new ProjectObjects(client, clock, 'shop', 'shop--fix', files, files, directory);
+    expect(await preview({ ...session, objects, copy })).toMatch(
+      /the copy fix of shop in the namespace shop--fix:[^]*namespace shop: .*data[^]*paused/,
+    );
+    expect(shop.api.takeWrites()).toEqual([]);
   });
 });
 

@@ -42,6 +42,31 @@ export function seedCopy(session: Session, host: CopyHost, copy: CopyRecord, req
   return host.exclusively(session.objects.namespace, () => new CopySeeder(session, host, copy, request).run());
 }
 
+/** For a dry run: how a new copy would get its data. Empty for any other project. */
+export async function describeNewData(
+  { objects, copy }: Session,
+  project: Project,
+  emptyVolumes: boolean,
+): Promise<string[]> {
+  if (copy === undefined || !isNewCopy(await objects.owned())) return [];
+  const claims = emptyVolumes ? [] : selectCopiedClaims(project, await openOriginal(objects, copy).owned());
+  if (claims.length === 0) return ['The copy is new, and starts without data.'];
+  const names = claims.map(({ metadata }) => metadata?.name).join(', ');
+  return [
+    `The copy is new, and gets the data of these volumes in the namespace ${copy.originalNamespace}: ${names}.`,
+    "The original's containers that write to them are paused meanwhile.",
+  ];
+}
+
+function selectCopiedClaims(project: Project, ofOriginal: readonly LiveObject[]): LiveObject[] {
+  const volumes = volumesByClaim(ofOriginal);
+  return ofOriginal.filter(isClaim).filter(({ metadata }) => {
+    const volume = volumes.get(metadata?.name ?? '') ?? '';
+    const isAnonymous = metadata?.name === anonymousClaimName(volume);
+    return metadata?.deletionTimestamp === undefined && !(isAnonymous && uncoversImage(project, volume));
+  });
+}
+
 class CopySeeder {
   private readonly objects: ProjectObjects;
   private readonly original: ProjectObjects;
@@ -93,12 +118,7 @@ class CopySeeder {
       this.session.reporter.say(
         `The original ${this.copy.project} has nothing in the namespace ${this.copy.originalNamespace}, so the copy starts without data`,
       );
-    const volumes = volumesByClaim(owned);
-    return owned.filter(isClaim).filter(({ metadata }) => {
-      const volume = volumes.get(metadata?.name ?? '') ?? '';
-      const isAnonymous = metadata?.name === anonymousClaimName(volume);
-      return metadata?.deletionTimestamp === undefined && !(isAnonymous && uncoversImage(project, volume));
-    });
+    return selectCopiedClaims(project, owned);
   }
 
   private async copyClaims(claims: readonly Claim[]): Promise<void> {

@@ -15,6 +15,7 @@ import { findUnmarkedPorts } from '#compose/ports';
 import { imageNamesOf, type Pins, readPins, uploadedImages } from '#images/pins';
 import { ApiError, ignoring, UserError } from '#machinery';
 import { type Risk } from '#plans';
+import { separateKept } from '../control/directory-risks';
 import { declaredDependencies } from '../control/lifecycle';
 import { formatServices, selectAnonymousVolumes } from '../control/removal';
 import { isNewCopy, openOriginal } from '../copies/seed-copy';
@@ -167,7 +168,8 @@ export async function prepareUp(
     for (const risk of findLeftVolumeRisks(plan, existing, gone))
       if (isProduction) risks.push(risk);
       else note(undefined, risk.harm);
-    const orphans = selectOrphans(project, existing, gone).filter(isWorkload);
+    const { lines, own: orphans } = separateKept(session, selectOrphans(project, existing, gone).filter(isWorkload));
+    for (const line of lines) session.reporter.say(session.reporter.escape(line));
     if (orphans.length > 0)
       note(undefined, `kept the services ${formatServices(orphans)} of other files; --remove-orphans removes them`);
   }
@@ -312,7 +314,7 @@ async function planWithLocalImages(preparation: Preparation): Promise<ImagePlan>
   if (!target.isSimulated && images === undefined)
     note(undefined, "on this cluster, an image's VOLUME keeps its data only if it is listed under volumes");
   const copier = new VolumeCopier(objects, new Observer(session, request.waitTimeout * 1000), note, chosen.pins);
-  const search = { project, objects, copier, pull: request.pull };
+  const search = { project, objects, copier: request.dryRun === true ? undefined : copier, pull: request.pull };
   const volumes = images && (await findImageVolumes(withGuests(draft.services), images, search));
   if (request.oneOff !== undefined)
     for (const paths of [volumes?.claimed, volumes?.inContainer]) paths?.delete(request.oneOff);
