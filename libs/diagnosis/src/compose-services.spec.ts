@@ -107,6 +107,37 @@ describe('a stopped service', () => {
   });
 });
 
+describe('a pre_start hook', () => {
+  const labels = {
+    'compose.nestor.dev/project': 'shop',
+    'compose.nestor.dev/role': 'pre-start',
+    'compose.nestor.dev/one-off-of': 'db',
+  };
+  function hook(phase: string, state: object): KubernetesObject {
+    const spec = { nodeName: 'node', restartPolicy: 'Never', containers: [{ name: 'pre-start-1' }] };
+    const status = { phase, containerStatuses: [{ name: 'pre-start-1', ready: phase === 'Running', state }] };
+    return object('Pod', 'db-pre-start', { spec, status }, { labels });
+  }
+  const failed = hook('Failed', { terminated: { exitCode: 7, message: 'boom\n' } });
+
+  it.each([
+    ['is stopped', [...stoppedDb, ...service('web', { annotations: needsDb })], 'critical'],
+    ['is the only one', stoppedDb, 'critical'],
+    ['has never run', [], 'critical'],
+    ['still runs its earlier version', service('db'), 'warning'],
+  ])('that has failed is the only cause if its service %s', (_, others, severity) => {
+    const known = snapshot([failed, ...others]);
+    const summary = 'The service db was not started, because its hook pre-start-1 exited with code 7.';
+    expect([...diagnose(known), ...findStoppedProjects(known)]).toMatchObject([
+      { id: 'pre-start-failed', severity, summary, evidence: [{ text: 'boom' }] },
+    ]);
+  });
+
+  it('that runs gives no advice to start its service', () => {
+    expect(idsIn(snapshot([hook('Running', running.state), ...stoppedDb, ...service('web')]))).toEqual([]);
+  });
+});
+
 describe('a service that has ended', () => {
   it.each([
     ['Never', 0, []],

@@ -11,11 +11,14 @@ const projectLabel = 'compose.nestor.dev/project';
 const serviceLabel = 'compose.nestor.dev/service';
 /** On pods that are no replicas of their service, such as port forwarders. */
 const roleLabel = 'compose.nestor.dev/role';
+/** On a pod that runs with the settings of a service, instead of `serviceLabel`. */
+const oneOffLabel = 'compose.nestor.dev/one-off-of';
 const dependsOnAnnotation = 'compose.nestor.dev/depends-on';
 /** `nestor compose stop`, `kill` and `cancel` set it. */
 export const stoppedAnnotation = 'compose.nestor.dev/stopped';
 /** On a Job of a release that has failed or was rolled back. */
 const withdrawnAnnotation = 'compose.nestor.dev/withdrawn';
+const QUOTED_LINES = 5;
 
 function isService({ labels }: Workload): boolean {
   return projectLabel in labels && serviceLabel in labels && !(roleLabel in labels);
@@ -57,7 +60,7 @@ export function runningDependentsOf(context: Context, workload: Workload): Workl
 /** The services that are stopped while others of their project run. */
 export function* stoppedServiceFindings(context: Context): Iterable<Finding> {
   for (const workload of context.workloads.all.filter(isStoppedService)) {
-    if (runningSiblingsOf(context, workload).length === 0) continue;
+    if (runningSiblingsOf(context, workload).length === 0 || isHeldByHook(context, workload)) continue;
     const { ref, labels, namespace } = workload;
     const dependents = runningDependentsOf(context, workload);
     const params = { service: labels[serviceLabel] ?? '', project: labels[projectLabel] ?? '', namespace };
@@ -69,11 +72,52 @@ export function* stoppedServiceFindings(context: Context): Iterable<Finding> {
   }
 }
 
+/** Whether the workload is the pod in which the `pre_start` hooks of a service run. */
+function isHook({ labels }: Workload): boolean {
+  return labels[roleLabel] === 'pre-start';
+}
+
+function isHookOf(hook: Workload, service: Workload): boolean {
+  const isSameProject = hook.labels[projectLabel] === service.labels[projectLabel];
+  return (
+    isHook(hook) && isService(service) && isSameProject && hook.labels[oneOffLabel] === service.labels[serviceLabel]
+  );
+}
+
+/** Whether the service's `pre_start` runs or has failed. */
+function isHeldByHook({ workloads }: Context, service: Workload): boolean {
+  return workloads
+    .within(service.namespace)
+    .some((one) => isHookOf(one, service) && one.pods.some(({ status }) => status?.phase !== 'Succeeded'));
+}
+
+/** Undefined unless the workload is a pod of `pre_start` hooks, and one of them has exited with an error. */
+export function failedHookFinding(context: Context, hook: Workload): Finding | undefined {
+  const { status } = (isHook(hook) && hook.pods[0]) || {};
+  const failed = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].find(
+    ({ state }) => state?.terminated?.exitCode,
+  );
+  if (failed === undefined) return undefined;
+  const { exitCode = 1, message, finishedAt } = failed.state?.terminated ?? {};
+  const services = context.workloads.within(hook.namespace).filter((one) => isHookOf(hook, one));
+  const affected = [...services, ...services.flatMap((one) => runningDependentsOf(context, one))];
+  const params = { service: hook.labels[oneOffLabel] ?? '', container: failed.name, exitCode };
+  return finding('pre-start-failed', hook.ref, params, {
+    severity: services.some(({ pods }) => pods.some(isPodActive)) ? 'warning' : 'critical',
+    evidence: quote('log', ...(message?.trim().split('\n').slice(-QUOTED_LINES) ?? [])),
+    since: finishedAt,
+    affected: affected.map(({ ref }) => ref),
+  });
+}
+
 /** One note for each project that is stopped as a whole. Nothing suffers from that, so `diagnose` leaves it out. */
 export function findStoppedProjects(snapshot: Snapshot): Problem[] {
   const context = contextOf(snapshot);
   const stopped = context.workloads.all.filter(
-    (workload) => isStoppedService(workload) && runningSiblingsOf(context, workload).length === 0,
+    (workload) =>
+      isStoppedService(workload) &&
+      runningSiblingsOf(context, workload).length === 0 &&
+      !isHeldByHook(context, workload),
   );
   const projects = Map.groupBy(stopped, ({ namespace, labels }) => `${namespace}/${labels[projectLabel]}`);
   return [...projects].map(([key, services]) => {

@@ -774,6 +774,10 @@ export const chinese: Catalogue = {
       summary: '容器“{container}”仅监听 {address}，探针和 Service 无法访问。',
       nextStep: '请让它监听 0.0.0.0。',
     },
+    'pre-start-failed': {
+      summary: '服务 {service} 未启动，因为其钩子 {container} 以退出码 {exitCode} 退出。',
+      nextStep: '请修正该钩子，然后再次运行 nestor compose up。',
+    },
     'post-start-failed': {
       summary: '服务正在运行，但其 post_start 钩子已失败。',
       nextStep: '请修正该钩子。服务重启时它会再次运行。',

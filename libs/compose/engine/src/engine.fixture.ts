@@ -41,6 +41,8 @@ export class Shop {
   prompt?: Session['prompt'];
   /** What the servers' API lists as data without a claim. Absent: the cluster has no servers. */
   unclaimed?: readonly Pick<UnclaimedData, 'claim' | 'nodes'>[];
+  /** The Jobs that do not complete. */
+  runningJobs: readonly string[] = [];
   private local?: LocalCluster;
   private elapsedMs = 0;
 
@@ -208,6 +210,11 @@ export class Shop {
         spec: spec!.template.spec,
         status: { phase: 'Succeeded', containerStatuses },
       };
+      if (this.runningJobs.includes(name)) {
+        const status = { phase: 'Running', containerStatuses: [{ restartCount: 0, state: { running: {} } }] };
+        api.add(Object.assign(pod, { status }));
+        continue;
+      }
       api.add(pod);
       api.edit(resources.jobs, `shop/${name}`, (job) =>
         Object.assign(job, { status: { conditions: [{ type: 'Complete', status: 'True' }] } }),

@@ -2,6 +2,7 @@ import { parseQuantity, quantityToNumber } from '#machinery';
 import { isPodReady } from '#pods';
 import { type ObjectRef, refOf } from '../problem';
 import { type ClusterView } from '../cluster-view';
+import { failedHookFinding } from '../compose-services';
 import { type Context, type Finding, problem, type RuleResult } from '../finding';
 import { rankOf } from '../root-causes';
 import { type Of } from '../snapshot';
@@ -24,6 +25,11 @@ const leastMemoryBytes = 1024 * 1024;
 export function* workloadFindings(context: Context): Iterable<Finding> {
   const { view } = context;
   for (const workload of context.workloads.all) {
+    const failedHook = failedHookFinding(context, workload);
+    if (failedHook !== undefined) {
+      yield failedHook;
+      continue;
+    }
     const object = workload.ref;
     const failure = isBatch(workload) ? jobFinding(workload) : undefined;
     // The pods of a failed Job may be gone, and then only its template shows why.

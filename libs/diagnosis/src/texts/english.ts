@@ -846,6 +846,10 @@ export const englishCauses = {
     summary: 'Container "{container}" listens only on {address}, which probes and Services cannot reach.',
     nextStep: 'Make it listen on 0.0.0.0.',
   },
+  'pre-start-failed': {
+    summary: 'The service {service} was not started, because its hook {container} exited with code {exitCode}.',
+    nextStep: 'Correct the hook, and run nestor compose up again.',
+  },
   'post-start-failed': {
     summary: 'The service runs, but its post_start hook has failed.',
     nextStep: 'Correct the hook. It runs again when the service restarts.',

@@ -4,7 +4,7 @@ import { type Manifest, objectId } from '#compose';
 import { type DeepReadonly, UserError } from '#machinery';
 import { hostPortsOf, isPodTerminal } from '#pods';
 import { type LivePod } from '../state/pod-state';
-import { isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
+import { hasPods, isScheduled, type LiveObject, serviceOf } from '../state/project-objects';
 import { type LiveWorkload } from '../state/service-state';
 
 /** The name of the container port behind a domain. Through it, one Service reaches old and new pods on different ports. */
@@ -99,7 +99,8 @@ export function selectBlocking(gone: readonly LiveObject[], successors: readonly
   const needed = new Set(successors.flatMap(listStorage));
   // A service that becomes another kind of workload keeps its labels, so the pods of both could not be told apart.
   const names = successors.map(serviceOf);
-  return gone.filter(isWorkload).filter((one: LiveWorkload) => {
+  return gone.filter(hasPods).filter((one: LiveWorkload) => {
+    if (isScheduled(one)) return names.includes(serviceOf(one));
     const { template = {} } = one.spec ?? {};
     const holdsPorts = template.spec?.hostNetwork || hostPortsOf(template).length > 0;
     return holdsPorts || names.includes(serviceOf(one)) || listStorage(one).some((storage) => needed.has(storage));

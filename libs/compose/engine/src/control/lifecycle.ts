@@ -2,6 +2,7 @@
 import { dependenciesOf, labelValue, type Project, type Service, type ServicePlan } from '#compose';
 import { ignoring, UserError } from '#machinery';
 import { NotConfirmedError, type Plan, type PlanFlags, runPlan } from '#plans';
+import { isPodTerminal } from '#pods';
 import { isAbandoned } from '../state/abandoned-jobs';
 import { findDataAtRisk } from '../state/container-data';
 import { recordNodePaths } from '../state/node-paths';
@@ -16,8 +17,10 @@ import { dependsOnAnnotation, renewPods } from '../state/revisions';
 import { describeProject, planDialog, type Session } from '../state/session';
 import { describeTarget } from '../state/target';
 import { findDeletionRisks } from './directory-risks';
+import { hookedServiceOf, isHookPod, isHookUnderWay, isRunPod, removeHookPods } from './hooks';
 import {
   checkWholePods,
+  findWorkload,
   formatServices,
   inStopOrder,
   removeWithAnonymousVolumes,
@@ -72,6 +75,7 @@ export async function stop(session: Session, named: Named, options: StopOptions)
   const selection = await select(session, named);
   checkWholePods(selection.owned, named);
   await suspendSchedules(selection, true);
+  await removeHookPods(selection, selectHooks(selection).filter(isHookUnderWay));
   await stopServices(selection, options);
 }
 
@@ -82,13 +86,30 @@ export async function start(session: Session, named: Named, options: WaitOptions
   if (!selection.owned.some(hasPods))
     throw new UserError(`${describeProject(selection)} has no container to start; nestor compose up creates them`);
   const blocked = findBlocked(selection, [...services]);
+  for (const service of [...named.map(labelValue), ...selectHooks(selection).map(hookedServiceOf)])
+    if (findWorkload(service, selection.owned) === undefined)
+      blocked.set(service, `${service} has no container to start`);
   const startable = [...services].filter((one) => !blocked.has(one));
+  checkHooksEnded({ ...selection, services: startable });
   await startServices(await withoutWithdrawnJobs({ ...selection, services: startable }, named), options, (one) => [
     one,
   ]);
   await suspendSchedules(selection, false);
   const [problem] = blocked.values();
   if (problem !== undefined) throw new UserError(`${problem}; nestor compose up creates it`);
+}
+
+function selectHooks({ owned, services }: Selection): LiveObject[] {
+  return owned.filter((one) => isHookPod(one) && services.includes(hookedServiceOf(one)));
+}
+
+/** @throws UserError if a service would start or restart during its `pre_start` */
+function checkHooksEnded(selection: Selection): void {
+  const [service] = selectHooks(selection).filter(isHookUnderWay).map(hookedServiceOf);
+  if (service !== undefined)
+    throw new UserError(
+      `pre_start of ${service} is still running; wait until it has ended, or end it with nestor compose stop ${service}`,
+    );
 }
 
 /** Suspends or resumes the CronJobs of the selected services. A Job that is already running continues. */
@@ -133,6 +154,7 @@ async function collectRestart(session: Session, named: Named, options: RestartOp
     for (const other of selection.project?.selected.map(labelValue) ?? [])
       if (findDependencies(selection, other).some((one) => one.restart && one.name === service)) services.add(other);
   const all = await withoutWithdrawnJobs({ ...selection, services: [...services] }, named);
+  checkHooksEnded(all);
   const workloads = selectWorkloads(all).filter((one) => servicesIn(one).length > 0);
   // On a developer's cluster, replicas restart together, as in Docker.
   const isProduction = session.cluster.local?.isServer !== false;
@@ -210,9 +232,7 @@ export async function rm(session: Session, named: Named, options: RemoveOptions)
       await recordNodePaths(session, owned);
       if (options.volumes === true) await removeWithAnonymousVolumes(objects, owned, services);
       await objects.remove(workloads);
-      await objects.remove(
-        selectRemovable({ objects, named: services, removesOrphans: false }, owned, ({ kind }) => kind === 'Pod'),
-      );
+      await objects.remove(selectRemovable({ objects, named: services, removesOrphans: false }, owned, isRunPod));
       for (const service of services) selection.reporter.say(`Service ${service} removed`);
     },
   }).catch((error: unknown) => {
@@ -361,6 +381,8 @@ async function startServices(
     note: selection.reporter.note,
     goal: wait ? 'healthy' : 'started',
   }).run();
+  // A hook that has failed no longer explains the state of its service.
+  await removeHookPods(selection, selectHooks(selection).filter(isPodTerminal));
 }
 
 /** The services whose completion another service waits for, such as migrations. */

@@ -1,6 +1,6 @@
 // Decides what `up` and `down` remove. Several sets of files may share a project, such as compose.yaml and compose.test.yaml.
 import { type NetworkPolicy, type PodTemplateSpec, type Volume } from '#api';
-import { anonymousClaimName, claimNameOf, labelValue, oneOffLabel, type Project } from '#compose';
+import { anonymousClaimName, claimNameOf, labelValue, oneOffLabel, type Project, type Service } from '#compose';
 import { type DeepReadonly, labelSelectorMatcher, UserError } from '#machinery';
 import { splitByService } from '../state/pod-members';
 import {
@@ -16,6 +16,7 @@ import {
 } from '../state/project-objects';
 import { dependsOnAnnotation } from '../state/revisions';
 import { type LiveWorkload } from '../state/service-state';
+import { hookedServiceOf, isHookPod } from './hooks';
 
 /** The part of a `Project` that tells which services the files have. */
 interface ServiceNames extends Pick<Project, 'selected'> {
@@ -64,10 +65,10 @@ export function selectRemovable(
   });
 }
 
-/** The claims that `down --volumes` is meant for. As in Docker, only volumes that the selected services mount, and no external ones. */
+/** The claims that `down --volumes` is meant for. As in Docker, only volumes that the selected services or their hooks mount, and no external ones. */
 export function selectClaims(objects: ProjectObjects, project: Project, existing: readonly LiveObject[]): LiveObject[] {
   const volumes = volumesByClaim(existing);
-  const mounts = project.selected.flatMap((name) => project.services[name]?.volumes ?? []);
+  const mounts = project.selected.flatMap((name) => listMounts(project.services[name]));
   return existing.filter(isClaim).filter((claim) => {
     const name = claim.metadata?.name ?? '';
     const volume = volumes.get(name) ?? '';
@@ -82,6 +83,10 @@ export function selectClaims(objects: ProjectObjects, project: Project, existing
     // After a plain `down` no workload is left, but the next `up` of these files would mount the claim again.
     return workloads.length === 0 ? objects.isFromTheseFiles(claim) : workloads.some((one) => uses(one, claim));
   });
+}
+
+function listMounts(service: Service = {}) {
+  return [service, ...(service.pre_start ?? [])].flatMap(({ volumes = [] }) => volumes);
 }
 
 /** Deletes the anonymous volumes of the services, and the workloads that mount them. Rejects with `UserError` if others mount one. */
@@ -111,7 +116,8 @@ export function selectAnonymousVolumes(
     return objects.isFromTheseFiles(claim) || own.some((workload) => uses(workload, claim));
   });
   const users = existing.filter((object) => claims.some((claim) => uses(object, claim)));
-  const other = users.find((user) => !own.includes(user));
+  const isOwnHook = (user: LiveObject): boolean => isHookPod(user) && labels.includes(hookedServiceOf(user));
+  const other = users.find((user) => !own.includes(user) && !isOwnHook(user));
   if (other !== undefined)
     throw new UserError(`${shownName(other)} also uses an anonymous volume of ${services.join(', ')}; remove it first`);
   return { claims, users };

@@ -17,6 +17,7 @@ import {
 } from '../state/project-objects';
 import { deleteRecords, listHistory } from '../state/records';
 import { type ApiSession } from '../state/session';
+import { isHookPod, isRunPod, removeHookPods } from './hooks';
 import { checkWholePods, inStopOrder, selectRemovable, uses } from './removal';
 import { hasExited, listPods } from './workload-control';
 
@@ -28,7 +29,7 @@ export function divideProject(objects: ProjectObjects, removal: Omit<Removal, 'c
     services: Object.fromEntries(removal.project.declared.map((name) => [name, {}])),
   };
   checkWholePods(owned, named);
-  const isOneOffThatStays = ({ kind }: LiveObject): boolean => onlyStopped === true && kind === 'Pod';
+  const isOneOffThatStays = (object: LiveObject): boolean => onlyStopped === true && isRunPod(object);
   const removable = selectRemovable({ objects, project, named, removesOrphans }, owned, isOneOffThatStays);
   return { removable, staying: owned.filter((object) => hasPods(object) && !removable.includes(object)) };
 }
@@ -47,7 +48,8 @@ export async function removeProject(
   const { removable, staying } = divideProject(objects, removal, owned);
   if (removal.onlyStopped === true) await checkStopped(objects, removable.filter(isWorkload));
   await recordNodePaths(session, owned);
-  // First, so that no run begins without the services that it needs.
+  // These go first, so that no hook or run is at work without the services that it needs.
+  await removeHookPods(session, removable.filter(isHookPod));
   await objects.remove(removable.filter(isScheduled));
   for (const one of removable.filter(isScheduled)) reporter.say(`Service ${serviceOf(one)} removed`);
   for (const group of inStopOrder(removable.filter(isWorkload))) {

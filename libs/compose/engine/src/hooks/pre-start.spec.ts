@@ -79,3 +79,11 @@ it('lets the replicas survive a post_start that fails', async () => {
   await shop.up(api({ post_start: [{ command: 'warm' }] }));
   expect(deployed()?.template.metadata?.annotations).toHaveProperty(['nestor.dev/survives-post-start']);
 });
+
+it('deletes a volume that only a hook mounts with down --volumes', async () => {
+  const file = { ...api({ pre_start: [{ command: 'seed', volumes: ['seeds:/seeds'] }] }), volumes: { seeds: {} } };
+  await shop.up(file);
+  expect(await shop.list('PersistentVolumeClaim')).toHaveLength(1);
+  await shop.down(file, { volumes: true, yes: true });
+  expect(await shop.list()).toEqual([]);
+});

@@ -2,18 +2,20 @@
 import { type Container, type Deployment, type NetworkPolicy, resources } from '#api';
 import { labelValue, type Manifest, unhealthyAfterAnnotation } from '#compose';
 import { isPodTerminal, runOnceAnnotation } from '#pods';
-import { listPreStartHooks } from '../control/hooks';
+import { isHookUnderWay, listContainerStatuses, listPreStartHooks, preStartRole } from '../control/hooks';
 import { createLonePod } from '../control/lone-pod';
 import { isStopped, listPods } from '../control/workload-control';
 import { addDigests } from '../state/image-facts';
 import { type Observer, ServiceFailure } from '../state/observer';
 import { type LivePod } from '../state/pod-state';
-import { digestAnnotation, type LiveObject, serviceOf, shownName } from '../state/project-objects';
-import { hasStamp, withStamp } from '../state/revisions';
+import { digestAnnotation, type LiveObject, serviceOf, shownName, writtenDigest } from '../state/project-objects';
+import { dependsOnAnnotation, hasStamp, withStamp } from '../state/revisions';
 import { failureOf, type LiveWorkload } from '../state/service-state';
 import { type ApiSession } from '../state/session';
 import { type Convergence } from '../up/convergence';
 import { type FilesContent, type PlannedService } from '../up/files-content';
+
+const stoppedAnnotation = 'compose.nestor.dev/stopped';
 
 type HookPod = LivePod & LiveObject;
 
@@ -59,12 +61,12 @@ class PreStart {
     const isOwn = earlier !== undefined && hasStamp(earlier, stamp) && !earlier.spec?.schedulingGates?.length;
     if (hasStamp(live, stamp)) return isOwn ? earlier : undefined;
     if (isOwn) return this.requireSuccess(earlier);
-    if (!(await this.isDue(live))) return undefined;
-    if (earlier !== undefined) {
-      // An earlier command has given up waiting. Its hook may be in the middle of a migration.
-      if (isRunning(earlier)) await this.waitForEnd(earlier);
-      await session.objects.remove([earlier]);
-    }
+    const isDue = await this.isDue(live);
+    const isStarted = isDue || (live !== undefined && isStopped(live));
+    // `run` can meet the hook of another command, which may be in the middle of a migration.
+    if (isStarted && earlier !== undefined && isHookUnderWay(earlier)) await this.waitForEnd(earlier);
+    if (!isDue) return undefined;
+    if (earlier !== undefined) await session.objects.remove([earlier]);
     if (live !== undefined) await this.stopReplicas(live);
     this.observer.say(`Service ${this.service.name} runs pre_start`);
     return this.requireSuccess(await this.createPod());
@@ -82,14 +84,18 @@ class PreStart {
     return hasNoReplicas || !['keep', 'update'].includes(convergence.chooseAction(service));
   }
 
-  /** A version that must not run beside its successor must not run beside the successor's hooks either. */
+  /**
+   * A version that must not run beside its successor must not run beside the successor's hooks either. It counts as stopped until they
+   * have succeeded, so that `ps`, `why` and `start` know of it also if this command ends early.
+   */
   private async stopReplicas(live: LiveWorkload): Promise<void> {
     const { objects } = this.rollout.session;
     const isRecreated = (this.service.workload as Deployment).spec?.strategy?.type === 'Recreate';
     if (isStopped(live) || !(isRecreated || live.kind === 'Job')) return;
     if (live.kind === 'Job' && !this.rollout.convergence.replaces(this.service)) return;
     // Without its digest, the workload differs from every file, so the next `up` writes it again.
-    const metadata = { annotations: { [digestAnnotation]: '' } };
+    const replicas = String((live as Deployment).spec?.replicas ?? '');
+    const metadata = { annotations: { [digestAnnotation]: '', [stoppedAnnotation]: replicas } };
     await objects.patch(live, { metadata, spec: live.kind === 'Job' ? { suspend: true } : { replicas: 0 } });
     await objects.waitUntil(shownName(live), 'stopped', async () =>
       (await listPods(objects, live)).every(isPodTerminal),
@@ -108,12 +114,18 @@ class PreStart {
     // The preview has the versions of uploaded images that the replicas will get.
     const { metadata, spec } = convergence.preview(service).spec?.template ?? {};
     const { [unhealthyAfterAnnotation]: _, ...inherited } = metadata?.annotations ?? {};
-    const annotations = { ...inherited, ...simulatedEnd, [runOnceAnnotation]: 'true' };
+    const needed = service.workload.metadata.annotations?.[dependsOnAnnotation];
+    const annotations = {
+      ...inherited,
+      ...simulatedEnd,
+      [runOnceAnnotation]: 'true',
+      ...(needed && { [dependsOnAnnotation]: needed }),
+    };
     const confines = (one: Manifest & NetworkPolicy): boolean => one.spec?.policyTypes?.includes('Egress') === true;
     return createLonePod(session.objects, {
       name: this.podName,
       service: service.name,
-      role: 'pre-start',
+      role: preStartRole,
       metadata: withStamp({ kind: 'Pod', metadata: { labels: metadata?.labels, annotations } }, stamp).metadata,
       spec: {
         ...spec,
@@ -130,9 +142,17 @@ class PreStart {
   private async requireSuccess(pod: HookPod): Promise<HookPod> {
     const { objects, reporter } = this.rollout.session;
     const { status } = await this.waitForEnd(pod);
-    if (status?.phase === 'Succeeded') return pod;
-    await objects.remove([pod]);
-    const failed = statusesOf({ status }).find(({ state }) => state?.terminated?.exitCode);
+    const { kind, metadata } = this.service.workload;
+    const live: LiveWorkload | undefined = await objects.find(kind, metadata.name);
+    if (status?.phase === 'Succeeded') {
+      // A stopped workload would be created anew, without the history of its rollouts.
+      if (live !== undefined && isStoppedForHooks(live))
+        await objects.patch(live, { metadata: { annotations: { [stoppedAnnotation]: null } } });
+      return pod;
+    }
+    // The pod tells `ps` and `why` why the service does not run.
+    if (live !== undefined && !isStopped(live)) await objects.remove([pod]);
+    const failed = listContainerStatuses({ status }).find(({ state }) => state?.terminated?.exitCode);
     const { exitCode, message = status?.message ?? '' } = failed?.state?.terminated ?? {};
     const result =
       failed === undefined ? 'its pre_start has failed' : `its hook ${failed.name} exited with code ${exitCode}`;
@@ -159,7 +179,7 @@ class PreStart {
         const error = await observer.explain([
           { object: pod, message: `pre_start of service ${name} ${failure}`, service: name },
         ]);
-        if (!isRunning(current ?? {})) await this.rollout.session.objects.remove([pod]);
+        if (!isHookUnderWay(current ?? {})) await this.rollout.session.objects.remove([pod]);
         throw error;
       }
       observer.showWaiting([`pre_start of ${name}`]);
@@ -171,10 +191,7 @@ class PreStart {
 /** A simulated container whose command is unknown would run for ever. Real nodes ignore the annotation. */
 const simulatedEnd = { 'nestor.dev/fake-exit-after': '1ms' };
 
-function statusesOf({ status }: LivePod) {
-  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-}
-
-function isRunning(pod: LivePod): boolean {
-  return statusesOf(pod).some(({ state }) => state?.running !== undefined);
+/** `stop` also pauses a Deployment, and keeps its pods. */
+function isStoppedForHooks(live: LiveWorkload): boolean {
+  return isStopped(live) && writtenDigest(live) === '' && (live as Deployment).spec?.paused !== true;
 }

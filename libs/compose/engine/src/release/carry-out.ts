@@ -1,6 +1,7 @@
 // Carries a release from its start to its end. The release controller runs this, and so does the command where there is none.
 import { type RolloutProgress } from '#compose/releases';
 import { ApiError, errorMessage, formatTime, UserError } from '#machinery';
+import { removeHookPods } from '../control/hooks';
 import { listAwaited } from '../control/lifecycle';
 import { type Snapshot, takeSnapshot } from '../control/snapshot';
 import { isRunningJob } from '../control/workload-control';
@@ -15,7 +16,12 @@ import { judge, OverwrittenError } from './record-release';
 import { refuseNewRisks } from './release-risks';
 import { RestoreRollout } from './restore-rollout';
 import { type Rollout, runRollout } from './rollout';
-import { selectDisturbedMigrations, waitForMigrations } from './running-migrations';
+import {
+  formatMigrations,
+  requireEndOfMigrations,
+  selectDisturbedMigrations,
+  selectEarlierHooks,
+} from './running-migrations';
 import { planSnapshots, pruneVolumeSnapshots } from './volume-snapshots';
 import { ReleaseRecovery } from './recovery';
 import { digestWithData, type ReleaseJob, ReleaseRecorder } from './release-job';
@@ -93,15 +99,17 @@ class ReleaseRun {
   private async waitUntilSafe(content: Content, now: Snapshot): Promise<Snapshot> {
     const { session, job, journal } = this;
     await refuseNewRisks(session.objects, content, now, job.author);
-    if (content.flags.replace === true) return now;
     const rollout = await this.openRollout(content, now, undefined);
-    const migrations = selectDisturbedMigrations(rollout, now);
-    if (migrations.length === 0) return now;
-    const names = migrations.map(serviceOf).join(', ');
-    await journal.save({ message: `Waiting for ${names} of an earlier release, which is still running` });
-    await waitForMigrations(session.objects, migrations, content.flags.waitTimeout * 1000);
-    await journal.save({ message: null });
-    return takeSnapshot(session.objects);
+    const migrations = content.flags.replace === true ? [] : selectDisturbedMigrations(rollout, now);
+    if (migrations.length > 0) {
+      const names = formatMigrations(migrations);
+      await journal.save({ message: `Waiting for ${names} of an earlier release, which is still running` });
+      await requireEndOfMigrations(session.objects, migrations, content.flags.waitTimeout * 1000);
+      await journal.save({ message: null });
+    }
+    const hooks = selectEarlierHooks(rollout);
+    await removeHookPods(session, hooks);
+    return migrations.length + hooks.length === 0 ? now : takeSnapshot(session.objects);
   }
 
   private async begin(now: Snapshot): Promise<void> {

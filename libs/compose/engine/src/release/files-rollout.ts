@@ -4,6 +4,7 @@ import { type Manifest } from '#compose';
 import { pollUntil, UserError } from '#machinery';
 import { isPodReady } from '#pods';
 import { selectBlocking } from '../control/handover';
+import { isHookUnderWay, removeHookPods } from '../control/hooks';
 import { listAwaited, recordedDependencies } from '../control/lifecycle';
 import { uses } from '../control/removal';
 import { type Goal } from '../control/start-order';
@@ -29,6 +30,7 @@ import { saltOf } from '../up/private-values';
 import { type UpRequest, withGuests } from '../up/up-flags';
 import { requireOwnWrites } from './record-release';
 import { type Rollout } from './rollout';
+import { formatMigrations, requireEndOfMigrations, selectEarlierHooks } from './running-migrations';
 import { requireStablePods } from './stable-pods';
 
 const ADDRESS_WAIT = { timeoutMs: 5000, intervalMs: 200 };
@@ -69,7 +71,7 @@ export async function openFilesRollout(
     findGone(objects, content, existing),
   );
   const changed = content.services.filter((one) => convergence.replaces(one)).map(({ workload }) => workload);
-  const removeFirst = content.removesFirst ? gone.filter(isWorkload) : selectBlocking(gone, changed);
+  const removeFirst = content.removesFirst ? gone.filter(hasPods) : selectBlocking(gone, changed);
   // Unused Secrets of variables are deleted first, so that repeated failed updates do not pile them up.
   const oldSecrets = gone.filter(
     (one) => saltOf(one) && !gone.some((user) => hasPods(user) && !removeFirst.includes(user) && uses(user, one)),
@@ -90,7 +92,7 @@ export async function openFilesRollout(
           : (observer) => applyAfterHooks({ session, content, convergence, stamp }, service, observer),
     }));
   const newClaims: string[] = [];
-  return {
+  const rollout: Rollout = {
     existing,
     replaced: [...convergence.recreated],
     removeFirst,
@@ -100,6 +102,8 @@ export async function openFilesRollout(
     planned: content.services.map((one) => convergence.preview(one)),
     goal: goalOf(flags),
     async prepare() {
+      // A release has done this before its snapshots, and `run` ends nothing.
+      if (stamp === undefined && flags.oneOff === undefined) await settleEarlierHooks(session, rollout, flags);
       const claims = existing.filter(({ metadata }) => content.renewedClaims.includes(metadata?.uid ?? ''));
       await objects.remove(existing.filter((one) => claims.some((claim) => uses(one, claim))));
       await objects.remove(claims);
@@ -125,6 +129,17 @@ export async function openFilesRollout(
       if (goalOf(flags) !== 'started') await checkLoadBalancers(session, content.objects, observer);
     },
   };
+  return rollout;
+}
+
+async function settleEarlierHooks(session: ApiSession, rollout: Rollout, flags: UpRequest): Promise<void> {
+  const hooks = selectEarlierHooks(rollout);
+  const awaited = flags.replace === true ? [] : hooks.filter(isHookUnderWay);
+  if (awaited.length > 0) {
+    session.reporter.say(`Waiting for ${formatMigrations(awaited)}, which is still running`);
+    await requireEndOfMigrations(session.objects, awaited, flags.waitTimeout * 1000);
+  }
+  await removeHookPods(session, hooks);
 }
 
 function goalOf({ abortOnContainerExit, wait, detach, oneOff }: UpRequest): Goal {

@@ -1,11 +1,12 @@
 // What follows a failure or a cancellation: its record, and the automatic rollback. Each step can be repeated by a new leader.
 import { labelValue, type Manifest } from '#compose';
 import { findCurrent } from '#compose/releases';
-import { errorMessage } from '#machinery';
+import { errorMessage, formatDuration, UserError } from '#machinery';
+import { isHookPod, isHookUnderWay, removeHookPods } from '../control/hooks';
 import { selectChangedJobs, type Snapshot, takeSnapshot } from '../control/snapshot';
 import { isRunningJob, stopWorkload, withdrawJob } from '../control/workload-control';
 import { afterServiceFailure, ServiceFailure } from '../state/observer';
-import { hasPods, isWorkload, type LiveObject, serviceOf } from '../state/project-objects';
+import { hasPods, isWorkload, type LiveObject, serviceOf, shownName } from '../state/project-objects';
 import { gitStateOf, listRecords, markReturn, readRecord, type ReleaseRecord } from '../state/records';
 import { hasStamp } from '../state/revisions';
 import { type LiveWorkload, serviceStateOf } from '../state/service-state';
@@ -18,6 +19,7 @@ import { adviseAfterJobs, adviseReturn, describeKept } from './recovery-advice';
 import { findRollbackRisks } from './release-risks';
 import { RestoreRollout } from './restore-rollout';
 import { runRollout } from './rollout';
+import { formatMigrations, selectHarmedByReturn, waitForMigrations } from './running-migrations';
 import { withFailure } from './steps';
 import { digestWithData, type ReleaseJob, type ReleaseRecorder } from './release-job';
 import { UpgradedData } from './upgraded-data';
@@ -78,7 +80,7 @@ export class ReleaseRecovery {
     const { objects } = session;
     let now = await takeSnapshot(objects);
     const records = await listRecords(objects);
-    if (job.spec.cancel !== undefined && (await this.stopOwnJobs(now.owned))) now = await takeSnapshot(objects);
+    if (job.spec.cancel !== undefined && (await this.stopOwnWork(now.owned))) now = await takeSnapshot(objects);
     const target = records.findLast(({ status }) => status === 'deployed');
     this.mayHaveMigrated = this.hasStartedMigration(now, target);
     let own = records.find(({ id }) => id === job.id);
@@ -89,10 +91,13 @@ export class ReleaseRecovery {
         job.spec.replaces === true ? now.digest === records.at(-1)?.digest : digestWithData(now) === startDigest;
       if (isUnchanged && own === undefined) {
         const current = findCurrent(records);
-        if (current !== undefined)
-          return `No service has got another version, so release ${current.number} is still the current one. ${seeLogs}`;
+        const running = this.describeRunningWork(now.owned, []);
+        if (current !== undefined) {
+          await this.removeEndedHooks(now.owned);
+          return `No service has got another version, so release ${current.number} is still the current one. ${seeLogs}${running}`;
+        }
         const advice = target === undefined || journal.status.hasNoWayBack ? [] : await this.adviseStaying(target, now);
-        return [`No service has got another version. ${seeLogs}`, ...advice].join('\n');
+        return [`No service has got another version. ${seeLogs}${running}`, ...advice].join('\n');
       }
       own = await this.recorder.record(records, now, 'failed');
     }
@@ -127,7 +132,8 @@ export class ReleaseRecovery {
     const after = await takeSnapshot(objects);
     const kept = await this.selectKept(upgraded);
     const advice = kept.length === 0 ? [] : this.advise(target, after, upgraded, kept);
-    const jobs = this.describeRunningJobs(after.owned, kept);
+    const jobs = this.describeRunningWork(after.owned, kept);
+    await this.removeEndedHooks(after.owned);
     // A later failure must not take this state for one that has worked.
     if (kept.some((one) => this.isBroken(one, after)))
       return [
@@ -252,11 +258,41 @@ export class ReleaseRecovery {
     job.checkRecord?.(upgraded.record);
     const check = await this.openReturn(now, upgraded);
     await check.checkContent(`release ${target.number}`);
+    const waitMs = Math.max(LEAST_RETURN_MS, (this.content?.flags.waitTimeout ?? 0) * 1000);
+    await this.waitUntilSafe(check, now, waitMs);
     await upgraded.haltUnstarted(this.listTouched(now, upgraded));
     const rollout = await this.openReturn(now, upgraded);
     if (progress === undefined) session.reporter.say(`Returning to release ${target.number}`);
-    const waitMs = Math.max(LEAST_RETURN_MS, (this.content?.flags.waitTimeout ?? 0) * 1000);
     await runRollout(session, rollout, { progress, waitMs, save: (returning) => journal.save({ returning }) });
+  }
+
+  /** @throws UserError if a migration that the return would harm does not end */
+  private async waitUntilSafe(rollout: RestoreRollout, now: Snapshot, limitMs: number): Promise<void> {
+    const migrations = selectHarmedByReturn(rollout, now, this.journal.status.failedServices ?? []);
+    if (migrations.length === 0) return;
+    const names = formatMigrations(migrations);
+    await this.journal.save({
+      message: `Waiting for ${names} to end before the return; nestor compose cancel stops it`,
+    });
+    const haveEnded = await waitForMigrations(this.session.objects, migrations, limitMs);
+    await this.journal.save({ message: null });
+    if (!haveEnded)
+      throw new UserError(
+        `${names} is still running after another ${formatDuration(limitMs)}, and the return could leave its work half done; nestor compose rollback --replace does not wait for it`,
+      );
+  }
+
+  /** A failed hook is no longer the reason why a service does not run. */
+  private removeEndedHooks(owned: readonly LiveObject[]): Promise<void> {
+    return removeHookPods(
+      this.session,
+      this.selectOwnHooks(owned).filter((pod) => !isHookUnderWay(pod)),
+    );
+  }
+
+  /** Also the hooks of a release that this one has replaced. */
+  private selectOwnHooks(owned: readonly LiveObject[]): LiveObject[] {
+    return owned.filter((one) => isHookPod(one) && (hasStamp(one, this.job.id) || this.job.spec.replaces === true));
   }
 
   private async openReturn(now: Snapshot, upgraded: UpgradedData): Promise<RestoreRollout> {
@@ -304,21 +340,27 @@ export class ReleaseRecovery {
     return owned.filter((one) => isRunningJob(one) && hasStamp(one, this.job.id));
   }
 
-  /** Stops the Jobs that this release has started and that still run. Resolves with whether it stopped any. */
-  private async stopOwnJobs(owned: readonly LiveObject[]): Promise<boolean> {
+  /** Stops the hooks and Jobs that this release has started and that still run. Resolves with whether it stopped any. */
+  private async stopOwnWork(owned: readonly LiveObject[]): Promise<boolean> {
+    const hooks = this.selectOwnHooks(owned);
+    await removeHookPods(this.session, hooks);
     const running = this.selectRunningJobs(owned);
     for (const job of running) {
       await stopWorkload(this.session.objects, job, {});
       this.session.reporter.say(`Service ${serviceOf(job)} stopped`);
     }
-    return running.length > 0;
+    return hooks.length + running.length > 0;
   }
 
   /** A timeout does not end a migration, which may only be slow. */
-  private describeRunningJobs(owned: readonly LiveObject[], kept: readonly LiveWorkload[]): string {
+  private describeRunningWork(owned: readonly LiveObject[], kept: readonly LiveWorkload[]): string {
     const running = this.selectRunningJobs(owned).map(serviceOf);
     const names = running.filter((name) => !kept.map(serviceOf).includes(name)).join(' ');
-    return names && ` The Jobs of the failed release still run; to end them, run: nestor compose stop ${names}`;
+    const jobs = names && ` The Jobs of the failed release still run; to end them, run: nestor compose stop ${names}`;
+    const { namespace } = this.session.objects;
+    const describeHook = (pod: LiveObject): string =>
+      ` The hook ${formatMigrations([pod])} still runs; to end it, run: kubectl -n ${namespace} delete ${shownName(pod)}`;
+    return [jobs, ...this.selectOwnHooks(owned).filter(isHookUnderWay).map(describeHook)].filter(Boolean).join('\n');
   }
 
   private describeSnapshots(): string[] {

@@ -2,6 +2,7 @@ import { resources } from '#api';
 import { start, stop } from '../control/lifecycle';
 import { Shop } from '../engine.fixture';
 import { ShopOnServers } from '../servers.fixture';
+import { listReplicas } from '../state/replica-list';
 import { rollback } from './rollback';
 
 const nightly = (LEVEL: string, schedule = '0 3 * * *') => ({
@@ -117,5 +118,44 @@ describe('a job that changes', () => {
     await shop.up(asJob(scheduled));
     await shop.up(asJob(manual), { named: ['web'] });
     expect(await shop.list('CronJob')).toEqual(['cronjob/report']);
+  });
+});
+
+describe('a run of a schedule', () => {
+  function addRun(phase: string, state: object): void {
+    const { metadata, spec } = shop.api.get(resources.cronJobs, 'shop/report')!.spec!.jobTemplate.spec!.template;
+    const status = { phase, containerStatuses: [{ name: 'report', state }] };
+    const pod = {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { ...metadata, namespace: 'shop', name: 'run' },
+      spec,
+      status,
+    };
+    shop.api.add(pod);
+  }
+
+  it('is listed only with --all once it has ended', async () => {
+    await shop.up(project(nightly('first')));
+    addRun('Failed', { terminated: { exitCode: 4 } });
+    expect((await shop.up(project(nightly('first')))).replicas).toMatchObject([{ Service: 'web' }]);
+    expect(await listReplicas(shop.session(), ['report'], { withOneOffs: true })).toMatchObject([{ ExitCode: 4 }]);
+  });
+
+  it('is not cut short by a release that removes the schedule', async () => {
+    await shop.up(project(nightly('first')));
+    addRun('Running', { running: {} });
+    await expect(shop.up(project())).rejects.toThrow('report of an earlier release is still running');
+    await shop.up(project(), { replace: true });
+    expect(await shop.list('CronJob')).toEqual([]);
+  });
+
+  it('cannot begin once the job has started as a service', async () => {
+    await shop.up(project(nightly('first')));
+    await shop.up(project({ image: 'report:1', restart: 'always' }));
+    expect(shop.lines.filter((line) => /cronjob|report created/.test(line))).toEqual([
+      'Removed cronjob/report',
+      'Service report created',
+    ]);
   });
 });

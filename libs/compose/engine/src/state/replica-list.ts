@@ -1,8 +1,8 @@
 import { resources, type Service } from '#api';
 import { type ObjectClient } from '#client';
 import { labelValue, oneOffLabel, projectLabel, roleLabel, serviceLabel } from '#compose';
-import { compareText, countOf, type DeepReadonly, UserError } from '#machinery';
-import { hasStaleStatus, hostPortsOf } from '#pods';
+import { compareText, countOf, type DeepReadonly, ignoring, UserError } from '#machinery';
+import { hasStaleStatus, hostPortsOf, isPodTerminal } from '#pods';
 import { splitDigest } from './image-facts';
 import { formatUrl, hasLocalhostName, readListener } from './localhost';
 import { splitByService } from './pod-members';
@@ -43,7 +43,7 @@ export interface Replica {
   readonly URL?: string;
 }
 
-/** The replicas of the named services, or of all. Also those that have exited. `withOneOffs` is `ps --all`. */
+/** The replicas of the named services, or of all. Also those that have exited. `withOneOffs` is `ps --all`, which adds the past runs of schedules too. */
 export async function listReplicas(
   session: Session,
   named: readonly string[] = [],
@@ -53,9 +53,10 @@ export async function listReplicas(
   await checkServiceNames(session, named);
   const address = (await cluster.local?.readListenAddress()) ?? anyAddress;
   const onMachine = (port: Publisher): Publisher => (port.URL === anyAddress ? { ...port, URL: address } : port);
-  const [services, pods, listener] = await Promise.all([
+  const [services, pods, schedules = [], listener] = await Promise.all([
     objects.list(resources.services),
     objects.list(resources.pods),
+    withOneOffs ? [] : ignoring(objects.list(resources.cronJobs), 'Forbidden'),
     cluster.local?.isServer === false ? readListener(objects) : undefined,
   ]);
   // A release adds the digest to a tag.
@@ -65,7 +66,10 @@ export async function listReplicas(
     .map((pod) => ({ pod, service: pod.metadata?.labels?.[oneOffLabel] ?? '' }))
     .filter(({ service }) => (named.length === 0 ? service !== '' : named.map(labelValue).includes(service)));
   const standIns = withOneOffs ? await listStandIns(cluster.client, pods, objects) : [];
-  return [...selectReplicas([...pods, ...standIns], named), ...oneOffs].map(({ service, pod }) => {
+  const isPastRun = (pod: LivePod): boolean =>
+    isPodTerminal(pod) && schedules.some((one) => serviceOf(one) === serviceOf(pod));
+  const listed = [...pods.filter((pod) => !isPastRun(pod)), ...standIns];
+  return [...selectReplicas(listed, named), ...oneOffs].map(({ service, pod }) => {
     const state = computeListedState(pod, objects.clock.now());
     const shared = services
       .filter((one) => serviceOf(one) === serviceOf(pod) && one.spec?.ports?.[0]?.name !== 'domain')
@@ -143,7 +147,7 @@ export async function listProjects(
 
 /**
  * An ended pod for each stopped service that has none left, so that the service is still listed. A DaemonSet deletes its pods when it stops,
- * and a backup has no pods. The stand-in has the name of the workload.
+ * so does a service that makes way for its successor's hooks, and a backup has no pods. The stand-in has the name of the workload.
  */
 async function listStandIns(
   client: ObjectClient,
@@ -151,11 +155,12 @@ async function listStandIns(
   { namespace, project }: { readonly namespace?: string; readonly project?: string },
 ): Promise<LivePod[]> {
   const labelSelector = project === undefined ? projectLabel : `${projectLabel}=${labelValue(project)}`;
-  const [deployments, daemonSets] = await Promise.all([
+  const [deployments, daemonSets, jobs] = await Promise.all([
     client.list(resources.deployments, { namespace, labelSelector }),
     client.list(resources.daemonSets, { namespace, labelSelector }),
+    client.list(resources.jobs, { namespace, labelSelector }),
   ]);
-  return [...deployments.items, ...daemonSets.items].flatMap(({ metadata, spec }) => {
+  return [...deployments.items, ...daemonSets.items, ...jobs.items].flatMap(({ metadata, spec }) => {
     const standIn = {
       metadata: { ...spec?.template.metadata, name: metadata?.name, namespace: metadata?.namespace },
       spec: spec?.template.spec,
