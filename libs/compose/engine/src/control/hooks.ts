@@ -61,11 +61,11 @@ export function withoutPreStart<Spec extends DeepReadonly<PodSpec> | undefined>(
 
 /**
  * Changes a planned workload: its replicas do not run the hooks of the whole service, and survive a `post_start` that fails.
- * @param kept the deployed template, if its pods are to stay. Earlier versions gave them all hooks
+ * @param kept the deployed template, if its pods are to stay
  */
 export function adaptHooks(workload: ServicePlan['workload'], kept?: DeepReadonly<PodTemplateSpec>): void {
   const template: PodTemplateSpec = workload.spec?.template ?? {};
-  if (!kept?.spec?.initContainers?.some(isPreStartHook)) template.spec = withoutPreStart(template.spec);
+  template.spec = withoutPreStart(template.spec);
   if (kept === undefined && containersOf(template).some(({ lifecycle }) => lifecycle?.postStart !== undefined))
     Object.assign(template.metadata?.annotations ?? {}, { [survivesPostStartAnnotation]: 'true' });
 }

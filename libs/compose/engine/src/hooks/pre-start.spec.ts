@@ -67,12 +67,13 @@ it('stops a single replica before the hooks of its successor, and returns to it 
   expect(deployed()).toMatchObject({ replicas: 1, template: { spec: { containers: [{ image: 'api:1' }] } } });
 });
 
-it('keeps the pods of an earlier version, which have the hooks as init containers', async () => {
+it('replaces the pods of an earlier version, which have the hooks as init containers', async () => {
   await shop.up(api());
   shop.api.edit(resources.deployments, 'shop/api', ({ spec }) => {
     spec!.template.spec!.initContainers = [{ name: 'pre-start-1', image: 'api:1', args: ['seed'] }];
   });
-  expect(await shop.replacedBy(() => shop.up(api()))).toEqual([]);
+  await shop.up(api());
+  expect(deployed()?.template.spec?.initContainers).toBeUndefined();
 });
 
 it('lets the replicas survive a post_start that fails', async () => {

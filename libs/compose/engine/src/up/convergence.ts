@@ -1,5 +1,5 @@
 import { type Deployment, type PodTemplateSpec } from '#api';
-import { type Manifest, objectId } from '#compose';
+import { isPreStartHook, type Manifest, objectId } from '#compose';
 import {
   annotatePins,
   completePins,
@@ -296,6 +296,8 @@ export class Convergence {
     const isForced = memberNames(service).some((name) => isRecreated(name, this.request.flags));
     if (isForced || hasSyncedFiles(live) || (before && now && before !== now)) return true;
     if (contradictsPins(live, this.pinsOf(service))) return true;
+    // Its pods would run `pre_start` again with each start.
+    if (live.spec?.template.spec?.initContainers?.some(isPreStartHook)) return true;
     const deployedImages = Object.entries(readImageFacts(live) ?? {});
     const hasMovedTag = deployedImages.some(
       ([image, { digest }]) => (service.images?.[image]?.digest ?? digest) !== digest,
