@@ -1,5 +1,5 @@
 // Runs the steps of a rollout. Each step can be repeated, so a new leader goes on from the saved progress.
-import { type Deployment, resources } from '#api';
+import { type CronJob, type Deployment, resources } from '#api';
 import { type Manifest, objectId } from '#compose';
 import { type RolloutProgress } from '#compose/releases';
 import { formatTime, UserError } from '#machinery';
@@ -9,7 +9,7 @@ import { type Goal } from '../control/start-order';
 import { ServiceStarter, type Startable } from '../control/start-services';
 import { recordNodePaths } from '../state/node-paths';
 import { Observer } from '../state/observer';
-import { hasPods, isWorkload, type LiveObject, serviceOf, shownName } from '../state/project-objects';
+import { hasPods, isScheduled, isWorkload, type LiveObject, serviceOf, shownName } from '../state/project-objects';
 import { type ApiSession } from '../state/session';
 import { type Action, listStarted, listSteps, nextAction, withState } from './steps';
 
@@ -123,6 +123,7 @@ class RolloutSteps {
       const servedByOthers = hostsOf(existing.filter((live) => serviceOf(live) !== serviceOf(route)));
       if (hostsOf([route]).some((host) => servedByOthers.includes(host))) await this.waitForBackend(route);
       await this.rollout.write(route);
+      if (isScheduled(route)) this.reportSchedule(route);
     }
     for (const manifest of objects.filter((one) => toInterimRoute(one) !== undefined))
       await this.rollout.write(manifest);
@@ -134,6 +135,11 @@ class RolloutSteps {
       this.session.reporter.note(undefined, `${error.message}; it goes when its machine responds`);
     });
     await this.rollout.verifyPorts?.(this.observer);
+  }
+
+  private reportSchedule(cronJob: Manifest & Partial<CronJob>): void {
+    const { schedule, timeZone } = cronJob.spec ?? {};
+    this.observer.say(`Job ${serviceOf(cronJob)} runs on the schedule ${schedule} (${timeZone})`);
   }
 
   private async removeLast(): Promise<void> {

@@ -27,6 +27,7 @@ function readSchedule() {
 
 it('makes a CronJob with private variables, and does not run it', async () => {
   await shop.up(project(nightly('first')));
+  expect(shop.lines).toContain('Job report runs on the schedule 0 3 * * * (Etc/UTC)');
   expect(await shop.list('CronJob', 'Job')).toEqual(['cronjob/report']);
   expect(readSchedule()).toEqual(['0 3 * * *', 'first']);
   expect((await shop.up(project(nightly('first')))).release).toEqual({ phase: 'Unchanged' });
