@@ -2,7 +2,7 @@ import { type PersistentVolumeClaim, type Pod, type PodSpec } from '#api';
 import { digestOf, labelValue, objectName, projectLabel, roleLabel, volumeAnnotation } from '../labels';
 import { type Mount } from '../load/keys';
 import { ComposeError, positionOf } from '../problems';
-import { networkOwnerOf, type Project } from '../project';
+import { containersOf, networkOwnerOf, type Project } from '../project';
 import {
   byteQuantity,
   isProduction,
@@ -94,7 +94,9 @@ export function volumeGroupOf({ services }: Project, name: string): string[] {
     `service ${one}`,
     `service ${networkOwnerOf(services, one)}`,
     ...(services[one]?.volumes_from ?? []).map((source) => `service ${source.split(':')[0]}`),
-    ...(services[one]?.volumes ?? []).flatMap(({ type, source }) => (type === 'volume' && source ? [source] : [])),
+    ...containersOf(services[one] ?? {})
+      .flatMap(({ volumes = [] }) => volumes)
+      .flatMap(({ type, source }) => (type === 'volume' && source ? [source] : [])),
   ];
   const group = new Set([name]);
   for (const member of group) {

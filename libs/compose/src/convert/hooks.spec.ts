@@ -1,5 +1,7 @@
 import { decodeHookSteps } from '#pods';
-import { convert, web } from '../project.fixture';
+import { loadProject } from '../load/load-project';
+import { convert, web, withFiles } from '../project.fixture';
+import { volumeGroupOf } from './claims';
 
 const podOf = (files: Parameters<typeof convert>[0]) => convert(files).services[0]!.workload.spec!.template;
 
@@ -24,6 +26,15 @@ describe('pre_start', () => {
     });
     expect(hook?.env?.map(({ name, value }) => `${name}=${value}`)).toEqual(['A=service', 'B=hook', 'C=file']);
     expect([hook?.readinessProbe, hook?.lifecycle]).toEqual([undefined, undefined]);
+  });
+
+  it('keeps its service on the node of a volume that only the hook shares with another service', () => {
+    const services = { a: { image: 'a', pre_start: [{ volumes: ['d:/d'] }] }, b: { image: 'b', volumes: ['d:/d'] } };
+    const project = withFiles(
+      { 'compose.yaml': JSON.stringify({ name: 'shop', services, volumes: { d: {} } }) },
+      (cwd) => loadProject({ cwd, env: {}, note: () => undefined }),
+    );
+    expect(volumeGroupOf(project, 'b').toSorted()).toEqual(['a', 'b']);
   });
 
   it('drops what has the tag !reset', () => {
