@@ -1,5 +1,6 @@
-import { type Container, type ContainerStatus } from '#api';
+import { type Container, type ContainerStatus, type Deployment, type Pod, type Service } from '#api';
 import { type KubernetesObject } from '#machinery';
+import { silentNodeReason } from '#pods';
 import { findStoppedProjects } from './compose-services';
 import { diagnose } from './diagnose';
 import { type Inspection } from './inspections';
@@ -89,6 +90,15 @@ describe('a stopped service', () => {
     const template = { metadata: { labels: labelsOf('report') }, spec: { containers: [] } };
     const report = object('CronJob', 'report', { spec: { suspend, jobTemplate: { spec: { template } } } });
     expect(idsIn(snapshot([report, ...service('web')]))).toEqual(ids);
+  });
+
+  it('is neither stopped nor paused by its user while its node is silent', () => {
+    const [deployment, ...others] = service('db', { annotations: stopped }) as [Deployment, Service, Pod];
+    deployment.spec!.paused = true;
+    others[1].status!.conditions = [{ type: 'Ready', status: 'False', reason: silentNodeReason }];
+    delete others[1].metadata!.ownerReferences![0]!.controller;
+    const known = snapshot([deployment, ...others]);
+    expect([...idsIn(known), ...findStoppedProjects(known)]).toEqual(['node-not-ready']);
   });
 
   it('is not confused with a service that its file scales to zero', () => {

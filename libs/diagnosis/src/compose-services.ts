@@ -1,6 +1,6 @@
 // What the workloads of a Compose project say about its services: which are stopped, and which need each other.
 import { isConditionTrue } from '#machinery';
-import { isPodActive } from '#pods';
+import { hasStaleStatus, isPodActive } from '#pods';
 import { type Context, contextOf, type Finding, finding, quote } from './finding';
 import { type Problem } from './problem';
 import { toCause } from './root-causes';
@@ -39,11 +39,27 @@ export function isStoppedService(workload: Workload): boolean {
   return isService(workload) && (stoppedAnnotation in annotations || isSuspended) && !isOver;
 }
 
+/** `stop` takes the pods from their controller, so each is then a workload of its own. */
+function isSameService(a: Workload, b: Workload): boolean {
+  return [projectLabel, serviceLabel].every((label) => a.labels[label] === b.labels[label]);
+}
+
+/** The stopped services, without those that a hook holds up, or whose stop a silent node has not confirmed. */
+function listStoppedServices(context: Context): Workload[] {
+  const mayStillRun = (service: Workload): boolean =>
+    context.workloads
+      .within(service.namespace)
+      .some((one) => isSameService(one, service) && one.pods.some((pod) => isPodActive(pod) && hasStaleStatus(pod)));
+  return context.workloads.all.filter(
+    (one) => isStoppedService(one) && !isHeldByHook(context, one) && !mayStillRun(one),
+  );
+}
+
 /** The services of the same project that are not stopped, and have a pod. */
 function runningSiblingsOf({ workloads }: Context, workload: Workload): Workload[] {
   return workloads
     .within(workload.namespace)
-    .filter((other) => other !== workload && other.labels[projectLabel] === workload.labels[projectLabel])
+    .filter((other) => other.labels[projectLabel] === workload.labels[projectLabel] && !isSameService(other, workload))
     .filter((other) => isService(other) && !isStoppedService(other) && other.pods.some(isPodActive));
 }
 
@@ -59,8 +75,8 @@ export function runningDependentsOf(context: Context, workload: Workload): Workl
 
 /** The services that are stopped while others of their project run. */
 export function* stoppedServiceFindings(context: Context): Iterable<Finding> {
-  for (const workload of context.workloads.all.filter(isStoppedService)) {
-    if (runningSiblingsOf(context, workload).length === 0 || isHeldByHook(context, workload)) continue;
+  for (const workload of listStoppedServices(context)) {
+    if (runningSiblingsOf(context, workload).length === 0) continue;
     const { ref, labels, namespace } = workload;
     const dependents = runningDependentsOf(context, workload);
     const params = { service: labels[serviceLabel] ?? '', project: labels[projectLabel] ?? '', namespace };
@@ -113,12 +129,7 @@ export function failedHookFinding(context: Context, hook: Workload): Finding | u
 /** One note for each project that is stopped as a whole. Nothing suffers from that, so `diagnose` leaves it out. */
 export function findStoppedProjects(snapshot: Snapshot): Problem[] {
   const context = contextOf(snapshot);
-  const stopped = context.workloads.all.filter(
-    (workload) =>
-      isStoppedService(workload) &&
-      runningSiblingsOf(context, workload).length === 0 &&
-      !isHeldByHook(context, workload),
-  );
+  const stopped = listStoppedServices(context).filter((one) => runningSiblingsOf(context, one).length === 0);
   const projects = Map.groupBy(stopped, ({ namespace, labels }) => `${namespace}/${labels[projectLabel]}`);
   return [...projects].map(([key, services]) => {
     const [namespace = '', project = ''] = key.split('/');

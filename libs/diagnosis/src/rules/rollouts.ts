@@ -1,5 +1,6 @@
 import { findCondition } from '#machinery';
 import { isPodReady, requiredNodeAffinity, withDaemonTolerations } from '#pods';
+import { stoppedAnnotation } from '../compose-services';
 import { type ClusterView, nameOf } from '../cluster-view';
 import { fromCondition, problem, type RuleResult } from '../finding';
 import { likelyName, nearName } from '../near-names';
@@ -15,7 +16,9 @@ export function* controllerProblems(view: ClusterView, workload: Workload): Iter
   if (isKind(controller, 'Deployment') && workload.wantsPods) {
     const params = { name: ref.name, namespace };
     const progressing = findCondition(controller.status, 'Progressing');
-    if (controller.spec?.paused && (controller.status?.updatedReplicas ?? 0) < (controller.spec.replicas ?? 1)) {
+    // `nestor compose stop` pauses a Deployment, and `start` resumes it.
+    const isPaused = controller.spec?.paused && controller.metadata?.annotations?.[stoppedAnnotation] === undefined;
+    if (isPaused && (controller.status?.updatedReplicas ?? 0) < (controller.spec?.replicas ?? 1)) {
       yield problem('rollout-paused', params, { severity: 'warning', field: ['spec', 'paused'] });
     } else if (progressing?.reason === 'ProgressDeadlineExceeded') {
       yield problem('rollout-stuck', params, { ...fromCondition(progressing), symptomOf: ref });
