@@ -38,6 +38,11 @@ describe('secrets', () => {
     expect(secret).toMatchObject({ type: 'Opaque', data: { a: Buffer.from('new ü').toString('base64'), b: 'eA==' } });
     expect(secret).not.toHaveProperty('stringData');
   });
+
+  it('keep the key __proto__ of stringData', () => {
+    const { data = {} } = defaulted(secrets, { stringData: { ['__proto__']: 'x' } });
+    expect(Object.entries(data)).toEqual([['__proto__', 'eA==']]);
+  });
 });
 
 describe('service accounts', () => {

@@ -1,4 +1,5 @@
 import { type Secret, resources } from '#api';
+import { setOwn } from '#machinery';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { type ResourceStrategy } from '../strategy';
 import { secretValidation } from './config-map-validation';
@@ -11,7 +12,8 @@ export const secrets: ResourceStrategy<Secret> = {
     secret.type ||= 'Opaque';
     // `stringData` is write-only and merged into `data`.
     for (const [key, text] of Object.entries(secret.stringData ?? {})) {
-      (secret.data ??= {})[key] = Buffer.from(text, 'utf8').toString('base64');
+      secret.data ??= {};
+      setOwn(secret.data, key, Buffer.from(text, 'utf8').toString('base64'));
     }
     delete secret.stringData;
   },

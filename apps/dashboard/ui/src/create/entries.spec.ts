@@ -31,7 +31,7 @@ it.each<[string, string, Record<string, string>]>([
 
 it.each<[string, string, EntryMistake, number]>([
   ['a line without a key', 'A=1\nsecond line', 'noEntry', 2],
-  ['a certificate without a key', `A=1\n${certificate}`, 'noEntry', 2],
+  ['a certificate without a key', `A=1\n${certificate}`, 'barePem', 2],
   ['YAML', '\nA: 1', 'noEntry', 2],
   ['a key that is there twice', `A=${certificate}\nA=2`, 'duplicate', 5],
   ['an open quote', 'A=1\nB="2\nC=3', 'openQuote', 2],

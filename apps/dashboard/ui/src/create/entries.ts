@@ -1,6 +1,14 @@
 // Reads the `KEY=value` lines of a form. It guesses nothing: what could mean two things is an error at its line.
 
-export type EntryMistake = 'noEntry' | 'duplicate' | 'openQuote' | 'afterQuote' | 'comment' | 'openPem' | 'looseBase64';
+export type EntryMistake =
+  | 'noEntry'
+  | 'barePem'
+  | 'duplicate'
+  | 'openQuote'
+  | 'afterQuote'
+  | 'comment'
+  | 'openPem'
+  | 'looseBase64';
 
 /** It has no part of the text, which may be a secret. */
 export class EntryError extends Error {
@@ -37,7 +45,7 @@ export function parseEntries(text = ''): Map<string, string> {
       continue;
     }
     const [, key, rest = ''] = assignment.exec(line) ?? [];
-    if (key === undefined) throw new EntryError('noEntry', index + 1);
+    if (key === undefined) throw new EntryError(pemBegin.test(line) ? 'barePem' : 'noEntry', index + 1);
     if (isEndOfBase64(line.trim(), lines[index - 1])) throw new EntryError('looseBase64', index + 1);
     if (entries.has(key)) throw new EntryError('duplicate', index + 1);
     const { value, length } = readValue([rest, ...lines.slice(index + 1)], index + 1);

@@ -28,6 +28,7 @@ export const formMessages = defineMessages({
     atLine: (line: number, mistake: string) => `Line ${line}: ${mistake}`,
     noEntry:
       'expected KEY=value, with letters, digits, "-", "_" or "." in the key. Put a value of several lines in quotes.',
+    barePem: 'this block has no key. Write one before it, such as tls.crt=-----BEGIN…',
     duplicate: 'this key already has a value. Remove one of the two.',
     openQuote: 'the quote is not closed. If it belongs to the value, put the value in the other kind of quotes.',
     afterQuote: 'text follows the closing quote. Put the whole value in the other kind of quotes.',
@@ -64,6 +65,7 @@ export const formMessages = defineMessages({
     needsPort: '从外部访问需要端口',
     atLine: (line, mistake) => `第 ${line} 行：${mistake}`,
     noEntry: '应为 KEY=value，键只能包含字母、数字、“-”、“_”或“.”。多行的值请加引号。',
+    barePem: '此块没有键。请在它前面写上键，例如 tls.crt=-----BEGIN…',
     duplicate: '此键已有值。请删除其中一个。',
     openQuote: '引号未闭合。如果它是值的一部分，请用另一种引号括起该值。',
     afterQuote: '闭合引号之后还有文本。请用另一种引号括起整个值。',
