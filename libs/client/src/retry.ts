@@ -50,7 +50,12 @@ export async function callWithRetry(
       waitMs = Math.max(waitMs, (retryAfter ?? 0) * 1000);
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
-      if (attempt >= attempts || !(error.isUnsent || isIdempotent)) throw unavailable(error.message, error.isUnsent);
+      if (!(error.isUnsent || isIdempotent)) throw unavailable(error.message, false);
+      if (attempt >= attempts)
+        throw unavailable(
+          error.isUnsent ? error.message : `${error.message} (the last of ${attempts} attempts)`,
+          error.isUnsent,
+        );
       isRepeated ||= !error.isUnsent;
     }
     await delay(clock, Math.min(longestDelayMs, waitMs) * (0.75 + random() / 2));
