@@ -29,7 +29,7 @@ export interface Project {
   readonly lookup: Lookup;
   /** The results of `lookup` so far. */
   readonly variables: ReadonlyMap<string, string | undefined>;
-  /** The variables without a value and without a default, except in services that are not selected. */
+  /** The variables without a value, except in services that are not selected. */
   readonly emptyVariables: readonly EmptyVariable[];
 }
 

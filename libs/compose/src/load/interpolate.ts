@@ -8,6 +8,8 @@ export interface EmptyVariable {
   /** False if the variable does not exist at all. */
   readonly isSet: boolean;
   readonly path?: string;
+  /** The default that the file gives in its place. */
+  readonly fallback?: string;
 }
 
 export interface Interpolation {
@@ -15,7 +17,7 @@ export interface Interpolation {
   readonly note: Note;
   /** `services.web.ports`. Absent in an env file. */
   readonly path?: string;
-  /** Collects the references without a default whose variable has no value. */
+  /** Collects the references whose variable has no value. */
   readonly empty?: EmptyVariable[];
   /** Collects the required variables that have no value. Without it, the first one throws. */
   readonly missing?: ComposeError[];
@@ -75,7 +77,10 @@ function evaluate(expression: string, position: Position, context: Interpolation
   if (operator === '+') return isSet ? interpolate(operand, position, context, depth + 1) : '';
   if (isSet) return value;
   const text = interpolate(operand, position, context, depth + 1);
-  if (operator === '-') return text;
+  if (operator === '-') {
+    context.empty?.push({ name, isSet: value !== undefined, path: context.path, fallback: text });
+    return text;
+  }
   const error = new ComposeError(
     position,
     `the required variable ${name} has no value: ${text || 'set it, or add it to .env'}`,

@@ -128,7 +128,7 @@ it.each([
   ['its image is still being pulled', file('db:2-pulling')],
   ['it has got another volume', file('', 'missing', { db: database('db:2', { volumes: ['other:/data'] }) })],
 ])('returns a database if %s', async (_, failing) => {
-  await expect(shop.up(failing)).rejects.toThrow(/Release 1 serves now\.$/);
+  await expect(shop.up(failing, { accept: ['unmount:data'] })).rejects.toThrow(/Release 1 serves now\.$/);
   expect([shop.imageOf('db'), shop.api.get(resources.deployments, 'shop/db')?.spec?.replicas]).toEqual(['db:1', 1]);
 });
 

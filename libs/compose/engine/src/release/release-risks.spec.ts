@@ -213,6 +213,26 @@ it('refuses a variable that is not set, unless the file allows that or the proje
   expect(await findRefusals(() => shop.up(content('web:2')))).toEqual([]);
 });
 
+it.each([
+  ['${URL}', { URL: 'postgres://shop:sesame@db' }, { URL: '' }, ['empty-value:VALUE']],
+  ['postgres://shop:${LOGIN}@db', { LOGIN: 'sesame' }, { LOGIN: '' }, ['empty-value:VALUE']],
+  ['postgres://shop:${PW:-develop}@db', { PW: 'sesame' }, {}, ['default-value:PW']],
+  ['postgres://shop:${PW}@${HOST:-db}', { PW: 'sesame' }, { PW: 'rotated' }, []],
+  ['${LEVEL:-info}', { LEVEL: 'debug' }, {}, []],
+  ['${LEVEL:-}', { LEVEL: 'debug' }, { LEVEL: '' }, []],
+])('judges the value %s when its variables change from %j to %j', async (VALUE, before, after, risks) => {
+  const content = file({ web: server('web:1', { environment: { VALUE } }) });
+  await shop.up(content, { env: before });
+  expect(await findRefusals(() => shop.up(content, { env: after }))).toEqual(risks);
+});
+
+it('does not start a service empty because its volume has another name', async () => {
+  const content = (data: object) => file({ db: server('db:1', { volumes: ['data:/data'] }) }, { volumes: { data } });
+  await shop.up(content({}));
+  expect(await findRefusals(() => shop.up(content({ name: 'orders' })))).toEqual(['unmount:data']);
+  expect(await findRefusals(() => shop.up(content({ name: 'data', external: true })))).toEqual([]);
+});
+
 it('asks about a risk on a terminal, once', async () => {
   const questions: string[] = [];
   shop.prompt = { isInteractive: true, confirm: async (question) => questions.push(question) > 0 };

@@ -20,7 +20,7 @@ export function findEmptyValueRisks(
   });
   if (changed.length === 0) return [];
   const variables = project.emptyVariables
-    .filter(({ name, isSet }) => !isSet || isSecretVariable(name, ''))
+    .filter(({ name, isSet, fallback }) => fallback === undefined && (!isSet || isSecretVariable(name, '')))
     .map(({ name, isSet }) => ({
       name: nameRisk('empty-value', name),
       harm: `the variable ${name} is ${isSet ? 'empty' : 'not set'}, so the services would get an empty value`,
@@ -33,7 +33,59 @@ export function findEmptyValueRisks(
       harm: `the secret ${name} would be empty`,
       safeWay: 'Give its file or variable a value; in CI, check that the job gets that secret',
     }));
-  return [...variables, ...secrets];
+  const changes = changed.filter(hasPods).flatMap((one) => listChangedValues(one, wanted, existing));
+  const emptied = variables.length > 0 ? [] : findEmptiedValues(project, changes);
+  return [...variables, ...secrets, ...emptied, ...findDefaultPasswords(project, changes)];
+}
+
+interface ChangedValue {
+  readonly name: string;
+  readonly before: string;
+  readonly after: string;
+}
+
+function listChangedValues(
+  workload: Manifest,
+  wanted: readonly Manifest[],
+  existing: readonly LiveObject[],
+): ChangedValue[] {
+  const live = existing.find((other) => objectId(other) === objectId(workload));
+  const present = live && readVariables(live, existing);
+  return [...readVariables(workload, [...wanted, ...existing])].flatMap(([name, [after = '']]) => {
+    const [before] = present?.get(name) ?? [];
+    return before === undefined || before === after ? [] : { name, before, after };
+  });
+}
+
+/** The name of an empty variable need not show that it is a secret, but it takes a value away. */
+function findEmptiedValues({ emptyVariables }: Project, changes: readonly ChangedValue[]): Risk[] {
+  if (emptyVariables.every(({ fallback }) => fallback !== undefined)) return [];
+  return changes
+    .filter(
+      ({ name, before, after }) => after === '' || (isSecretVariable(name, before) && !isSecretVariable(name, after)),
+    )
+    .map(({ name, after }) => ({
+      name: nameRisk('empty-value', name),
+      harm: `${name} would lose its ${after === '' ? 'value' : 'password'}`,
+      safeWay: 'Set its variable for this command; in CI, check that the job gets that secret',
+    }));
+}
+
+/** A file's default is for developers, and everybody who has the file knows it. */
+function findDefaultPasswords({ emptyVariables }: Project, changes: readonly ChangedValue[]): Risk[] {
+  const replacesPassword =
+    (variable: string, fallback: string) =>
+    ({ name, before, after }: ChangedValue): boolean =>
+      isSecretVariable(name, before) &&
+      (after === fallback ||
+        (isSecretVariable(variable, fallback) && after.includes(fallback) && !before.includes(fallback)));
+  return emptyVariables
+    .filter(({ name, fallback }) => fallback && changes.some(replacesPassword(name, fallback)))
+    .map(({ name }) => ({
+      name: nameRisk('default-value', name),
+      harm: `the variable ${name} has no value, so the file's default would replace the deployed password or key`,
+      safeWay: 'Set it for this command; in CI, check that the job gets that secret',
+    }));
 }
 
 /** The parts of an object into which variables are usually interpolated. Undefined if it has none. */

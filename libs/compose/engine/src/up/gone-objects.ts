@@ -1,7 +1,15 @@
 import { anonymousClaimName, objectId, type Plan, type Project } from '#compose';
 import { nameRisk, type Risk } from '#plans';
-import { findWorkload, isDeclared, selectRemovable, uses } from '../control/removal';
-import { hasPods, type LiveObject, type ProjectObjects, serviceOf, volumesByClaim } from '../state/project-objects';
+import { findWorkload, isDeclared, selectRemovable } from '../control/removal';
+import { containersOf } from '../state/image-facts';
+import {
+  asJob,
+  hasPods,
+  type LiveObject,
+  type ProjectObjects,
+  serviceOf,
+  volumesByClaim,
+} from '../state/project-objects';
 import { type FilesContent } from './files-content';
 import { memberNames, withGuests } from './up-flags';
 
@@ -37,23 +45,39 @@ export function selectOrphans(
   return existing.filter((one) => services.includes(serviceOf(one)) && !gone.includes(one));
 }
 
-/** A database that gets another name, or a named volume instead of its anonymous one, starts empty. That looks like lost data. */
+/** A database starts empty if it gets another name and has an anonymous volume, or if its volume gets another name. That looks like lost data. */
 export function findLeftVolumeRisks(plan: Plan, existing: readonly LiveObject[], gone: readonly LiveObject[]): Risk[] {
-  const planned = volumesByClaim(plan.objects);
-  const written = plan.services.map(({ workload }) => serviceOf(workload));
+  const workloads = plan.services.map(({ workload }) => workload);
+  const written = workloads.map(serviceOf);
   const ending = existing.filter((one) => hasPods(one) && (gone.includes(one) || written.includes(serviceOf(one))));
-  return [...volumesByClaim(existing)].flatMap(([claim, volume]) => {
-    const wasMounted = ending.some((one) => uses(one, { kind: 'PersistentVolumeClaim', metadata: { name: claim } }));
-    // A service that is only removed starts nothing empty.
-    const [, path] = volume.split(':');
-    const hasSuccessor = withGuests(plan.services).some(({ container }) =>
-      container.volumeMounts?.some(({ mountPath }) => mountPath === path),
-    );
-    if (!wasMounted || claim !== anonymousClaimName(volume) || planned.has(claim) || !hasSuccessor) return [];
+  const [before, after] = [ending.flatMap(listClaimMounts), workloads.flatMap(listClaimMounts)];
+  const volumes = volumesByClaim(existing);
+  return [...volumes].flatMap(([claim, volume]) => {
+    if (after.some((one) => one.claim === claim)) return [];
+    const isAnonymous = claim === anonymousClaimName(volume);
+    const paths = before.filter((one) => one.claim === claim).map(({ path }) => path);
+    // A service that is only removed starts nothing empty, and neither does one that gets a volume with data.
+    const hasSuccessor = isAnonymous
+      ? withGuests(plan.services).some(({ container }) =>
+          container.volumeMounts?.some(({ mountPath }) => paths.includes(mountPath)),
+        )
+      : after.some(
+          (one) => paths.includes(one.path) && !volumes.has(one.claim) && volumesByClaim(plan.objects).has(one.claim),
+        );
+    if (!hasSuccessor) return [];
     return {
       name: nameRisk('unmount', claim),
-      harm: `the anonymous volume ${volume} is no longer mounted; its data stays in the claim ${claim}, and is not copied`,
+      harm: `the ${isAnonymous ? 'anonymous ' : ''}volume ${volume} is no longer mounted; its data stays in the claim ${claim}, and is not copied`,
       safeWay: `To go on using it, declare a volume with external: true and name: ${claim}, and mount that`,
     };
+  });
+}
+
+function listClaimMounts(workload: LiveObject): { claim: string; path: string }[] {
+  const { template } = asJob(workload).spec ?? {};
+  const mounts = containersOf(template).flatMap(({ volumeMounts = [] }) => volumeMounts);
+  return mounts.flatMap(({ name, mountPath: path }) => {
+    const claim = template?.spec?.volumes?.find((one) => one.name === name)?.persistentVolumeClaim?.claimName;
+    return claim === undefined ? [] : { claim, path };
   });
 }
