@@ -120,7 +120,7 @@ function reportRestartDifferences(context: ServiceContext, kind: string): void {
 function strategyOf(context: ServiceContext): DeploymentStrategy {
   const { parallelism = 1, order, failure_action: onFailure = 'pause' } = context.service.deploy?.update_config ?? {};
   // A release returns by itself, unless the key says otherwise.
-  const isRelease = context.target.isManaged && context.target.local === undefined && context.target.isServer !== true;
+  const isRelease = context.target.isManaged && isProduction(context.target);
   if (onFailure === 'continue' || (onFailure === 'rollback' && !isRelease))
     context.note('deploy.update_config.failure_action', 'a failed update pauses');
   const step = parallelism === 0 ? '100%' : parallelism;

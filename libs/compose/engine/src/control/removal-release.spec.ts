@@ -33,6 +33,15 @@ async function enqueue(...commands: (() => Promise<unknown>)[]): Promise<string[
 
 const readClaimUid = (name: string) => shop.api.get(resources.persistentVolumeClaims, `shop/${name}`)?.metadata?.uid;
 
+it.each([[[]], [['db', 'web']]])('remembers the images that a database has left after down %j', async (named) => {
+  const upgraded = { ...file, services: { ...file.services, db: { ...db, image: 'db:2' } } };
+  await shop.up(upgraded, { snapshot: false });
+  await shop.down(upgraded, { named });
+  await expect(shop.up(file)).rejects.toThrow('--accept downgrade:db');
+  await shop.up(upgraded);
+  await expect(shop.up(file)).rejects.toThrow('--accept downgrade:db');
+});
+
 it('removes the project, its volumes, its history and its Releases', async () => {
   await shop.down(file, { volumes: true });
   expect(await shop.list()).toEqual([]);

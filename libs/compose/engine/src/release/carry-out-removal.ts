@@ -3,8 +3,9 @@ import { findCurrent, type Removal } from '#compose/releases';
 import { errorMessage, formatTime } from '#machinery';
 import { removeProject } from '../control/remove-project';
 import { takeSnapshot } from '../control/snapshot';
-import { gitStateOf, hasContent, listHistory, readRecord } from '../state/records';
+import { gitStateOf, hasContent, listHistory, listRecords, readRecord } from '../state/records';
 import { type ApiSession } from '../state/session';
+import { recordLeftImages } from './downgrades';
 import { type StatusChange } from './journal';
 import { addRecord } from './record-release';
 import { type ReleaseJob } from './release-job';
@@ -25,6 +26,8 @@ export async function carryOutRemoval(
     return end({ phase: 'Cancelled', message: `The removal was cancelled halfway. ${afterStop}` });
   try {
     await journal.save({ phase: 'Running', message: null });
+    const { objects } = session;
+    await recordLeftImages(objects, { ...(await takeSnapshot(objects)), records: await listRecords(objects) });
     await removeProject(session, removal, () => journal.save({}));
   } catch (error) {
     if (job.isTemporary(error)) throw error;

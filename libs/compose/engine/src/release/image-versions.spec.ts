@@ -1,3 +1,7 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { type PodTemplateSpec, resources } from '#api';
 import { loadProject } from '#compose';
 import { objectNameOf, pinAnnotation, readPins, uploadedImages } from '#images/pins';
@@ -33,9 +37,9 @@ function build(version: string): void {
   }));
 }
 
-function up(version: string, flags: Partial<UpRequest> = {}, changed: object = {}) {
+function up(version: string, flags: Partial<UpRequest> & { projectDirectory?: string } = {}, changed: object = {}) {
   build(version);
-  return shop.up({ services: { ...services, ...changed }, volumes: { data: {} } }, flags);
+  return shop.up({ name: 'shop', services: { ...services, ...changed }, volumes: { data: {} } }, flags);
 }
 
 const versionOf = (pod: DeepReadonly<PodTemplateSpec> | undefined) => readPins(pod).get(app)?.at(-1);
@@ -255,6 +259,24 @@ describe('rollback', () => {
     await expect(up('b')).rejects.toThrow('would bring back its image in migrate, web, worker');
     await up('b', { accept: ['undo-rollback:3'] });
     expect(versions()).toEqual(['b', 'b', 'b']);
+  });
+
+  it('is not undone by another build of the same commit', async () => {
+    const projectDirectory = mkdtempSync(join(tmpdir(), 'clone-'));
+    const git = (...words: string[]) =>
+      execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...words], {
+        cwd: projectDirectory,
+        stdio: 'pipe',
+      });
+    git('init');
+    git('commit', '--allow-empty', '--message', 'Break it');
+    await up('c', { projectDirectory });
+    await back();
+    await expect(up('d', { projectDirectory })).rejects.toThrow('--accept undo-rollback:4');
+    git('commit', '--allow-empty', '--message', 'Repair it');
+    await up('d', { projectDirectory });
+    rmSync(projectDirectory, { recursive: true });
+    expect(versions()).toEqual(['d', 'd', 'd']);
   });
 
   it('leaves the latest upload alone if the next up is refused', async () => {

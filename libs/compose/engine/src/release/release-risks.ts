@@ -9,11 +9,11 @@ import { hasPods, type LiveObject, type ProjectObjects } from '../state/project-
 import { gitStateOf, listRecords, type RecordContent, type ReleaseRecord } from '../state/records';
 import { type LiveRelease } from '../state/release-objects';
 import { Convergence } from '../up/convergence';
-import { formatImages } from '../up/describe-changes';
 import { type FilesContent } from '../up/files-content';
 import { findGone } from '../up/gone-objects';
 import { type Content } from './content';
-import { findCounterpart, selectChangedDataOwners } from './data-owners';
+import { selectChangedDataOwners } from './data-owners';
+import { selectDowngraded, selectReturningDowngraded } from './downgrades';
 import { readSecretHistory } from './secret-history';
 import {
   type Change,
@@ -106,9 +106,9 @@ export async function findUpRisks(
   const change = { wanted: [...workloads, ...content.objects], gone: findGone(objects, content, state.owned), history };
   return [
     ...(await findFilesRisks(objects, change, state)),
-    ...findRolledBackImageRisks(workloads, state.records),
+    ...findRolledBackImageRisks(workloads, state.records, history),
     ...findUndoneRolloutRisks({ wanted: workloads, existing: state.owned }, state.records),
-    ...describeDowngrades(selectDowngraded(workloads, state)),
+    ...describeDowngrades([...selectDowngraded(workloads, state), ...selectReturningDowngraded(workloads, state)]),
   ];
 }
 
@@ -169,17 +169,4 @@ function listDeployedCommits(
 
 function describeRecord({ number, author }: ReleaseRecord): string {
   return `release ${number} of ${shortAuthorName(author)}`;
-}
-
-/** An older checkout, or a reverted commit, can take a database back to an image that it has left. */
-function selectDowngraded(workloads: readonly Manifest[], state: ProjectState): LiveObject[] {
-  const findFirstRelease = (workload: LiveObject): number => {
-    const wanted = formatImages(workload);
-    // The service may have had another name. A dry run knows no digest, so its text can be the beginning of the recorded one.
-    const hasImage = (line: string): boolean => line.endsWith(`: ${wanted}`) || line.includes(`: ${wanted} (`);
-    return state.records.find(({ images }) => images.split('\n').some(hasImage))?.number ?? Infinity;
-  };
-  return selectChangedDataOwners(state, workloads).filter(
-    (live) => findFirstRelease(findCounterpart(live, state, workloads)!) < findFirstRelease(live),
-  );
 }

@@ -169,6 +169,14 @@ describe('a service that has run another image on its volume', () => {
     expect(container('db').image).toBe('db:1');
   });
 
+  it('may get the image that another database has had for longer', async () => {
+    const withBoth = (image: string) => withData(image, { other: server('db:3') });
+    await shop.up(withBoth('db:1'));
+    await shop.up(withBoth('db:2'));
+    await shop.up(withBoth('db:3'));
+    expect(container('db').image).toBe('db:3');
+  });
+
   it('does not return to the earlier image under another name', async () => {
     await shop.up(withData('db:2', afterDb('web:1')));
     const { services, ...others } = withData('db:1', {});

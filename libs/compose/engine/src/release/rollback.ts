@@ -11,12 +11,14 @@ import { type LiveWorkload } from '../state/service-state';
 import { isProductionCluster, planDialog, type Session } from '../state/session';
 import { formatChanges } from '../up/describe-changes';
 import { type ReleaseFlags } from './content';
+import { selectReturningDowngraded } from './downgrades';
 import { withLiveSecrets } from './keep-secrets';
 import { formatServiceImages } from './record-release';
 import { findRecordedPasswordRisks } from './recorded-passwords';
 import { findRollbackRisks } from './release-risks';
 import { RestoreRollout } from './restore-rollout';
 import { ReleaseFailure, submitRelease } from './submit-release';
+import { describeDowngrades } from './undo-risks';
 
 export interface RollbackOptions extends PlanFlags, ReleaseFlags {
   /** Default: the last deployed release before what runs now, or the target of a rollback that has just failed. */
@@ -71,7 +73,13 @@ async function collectRollback(session: Session, options: RollbackOptions) {
   const ofPasswords = findRecordedPasswordRisks(recorded, now.owned);
   // These replace a risk of the same name, whose advice would not help.
   const others = findRollbackRisks(content, now).filter(({ name }) => !ofPasswords.some((one) => one.name === name));
-  const risks = [...ofPasswords, ...others, ...rollout.listRisks(`release ${record.number}`)];
+  const returning = selectReturningDowngraded(manifests, { ...now, records: history.filter(hasContent) });
+  const risks = [
+    ...ofPasswords,
+    ...others,
+    ...describeDowngrades(returning),
+    ...rollout.listRisks(`release ${record.number}`),
+  ];
   if (record.status === 'failed')
     risks.push({
       name: nameRisk('failed-release', String(record.number)),

@@ -7,6 +7,7 @@ import { servicesIn } from '../control/removal';
 import { type GitHistory, SHORT_COMMIT_LENGTH } from '../state/git-state';
 import { hasPods, type LiveObject, serviceOf } from '../state/project-objects';
 import { type ReleaseRecord } from '../state/records';
+import { imageIdsOf } from '../state/revisions';
 import { listSecretValues, readVariables, type SecretValue } from '../state/variables';
 import { editedVariablesAnnotation } from '../up/describe-changes';
 import { nameDowngradeRisk } from './data-owners';
@@ -126,18 +127,25 @@ function describeEmptyValue(name: string): Risk {
   };
 }
 
-/** The services that would get exactly the image from which the last rollback has taken them. */
-export function findRolledBackImageRisks(workloads: readonly LiveObject[], records: readonly ReleaseRecord[]): Risk[] {
+/** The services that would get the image from which the last rollback has taken them, or another build of its commit. */
+export function findRolledBackImageRisks(
+  workloads: readonly LiveObject[],
+  records: readonly ReleaseRecord[],
+  history?: GitHistory,
+): Risk[] {
   const at = records.findLastIndex(({ command, status }) => command.startsWith('rollback ') && status === 'deployed');
   const [withdrawn, rollback] = [records[at - 1], records[at]];
   if (withdrawn?.status !== 'deployed' || rollback === undefined) return [];
   const since = records.slice(at).filter(({ status }) => status === 'deployed');
+  const hasCommit = ({ commit, isDirty }: ReleaseRecord): boolean =>
+    commit !== undefined && commit === history?.exactCommit && isDirty !== true;
+  const isSameCode = hasCommit(withdrawn) && !since.some(hasCommit);
   const returning = workloads.filter((workload) => {
     const line = formatServiceImages([workload]);
-    const hasImage = ({ images }: ReleaseRecord): boolean => findImages(images, serviceOf(workload)) === line;
-    return (
-      findImages(rollback.images, serviceOf(workload)) !== undefined && hasImage(withdrawn) && !since.some(hasImage)
-    );
+    const findOwn = ({ images }: ReleaseRecord): string | undefined => findImages(images, serviceOf(workload));
+    if (findOwn(rollback) === undefined || since.some((one) => findOwn(one) === line)) return false;
+    const isRebuilt = isSameCode && findOwn(withdrawn) !== findOwn(rollback) && imageIdsOf(workload).length > 0;
+    return findOwn(withdrawn) === line || isRebuilt;
   });
   if (returning.length === 0) return [];
   return [

@@ -17,6 +17,8 @@ export interface GitHistory {
   readonly commits: readonly string[];
   /** Set if older commits are missing, as in a shallow clone: the time of the oldest listed ancestor. */
   readonly endsAt?: string;
+  /** The commit that the files are, if they have no uncommitted changes. */
+  readonly exactCommit?: string;
 }
 
 interface Checkout {
@@ -54,6 +56,7 @@ export async function readCheckout(directory: string): Promise<Checkout | undefi
     history: {
       repository: place.value.repository,
       commits: [...commits],
+      exactCommit: isDirty ? undefined : commit,
       endsAt: isComplete ? undefined : ancestors.at(-1)?.committedAt,
     },
   };
