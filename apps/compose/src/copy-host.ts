@@ -31,7 +31,8 @@ export class LocalCopyHost implements CopyHost {
     const { copiesFile } = this.directory;
     return withHostMutex(copiesFile, async () => {
       const copies = change(await this.readRecords());
-      await writeFileAtomically(copiesFile, `${JSON.stringify({ copies }, undefined, 2)}\n`);
+      const text = `${JSON.stringify({ copies }, undefined, 2)}\n`;
+      if (text !== (await readOptional(copiesFile))) await writeFileAtomically(copiesFile, text);
     });
   }
 

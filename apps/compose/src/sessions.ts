@@ -73,7 +73,10 @@ async function adaptToCopy(session: engine.Session, project: Project, options: S
   const copies = cluster.local?.copies;
   if (copies === undefined) return project;
   // A dry run has the same refusals and ports as the real command.
-  const withoutWrites = { readRecords: () => copies.readRecords(), updateRecords: async () => undefined };
+  const withoutWrites: Pick<engine.CopyHost, 'readRecords' | 'updateRecords'> = {
+    readRecords: () => copies.readRecords(),
+    updateRecords: async (change) => void change(await copies.readRecords()),
+  };
   const host = options.dryRun === true ? withoutWrites : copies;
   if (copy === undefined) {
     if (options.copy === false) await engine.releaseDirectory(host, session, options);

@@ -47,7 +47,10 @@ export function findTakeoverRisks(
   owned: readonly LiveObject[],
   { removeOrphans = false }: { readonly removeOrphans?: boolean } = {},
 ): Risk[] {
-  const workloads = owned.filter((one) => hasPods(one) && (removeOrphans || isDeclared(one, project)));
+  // Files are known by their paths, so `up` would remove the other services of an earlier directory at this path.
+  const isAffected = (one: LiveObject): boolean =>
+    removeOrphans || isDeclared(one, project) || place.objects.isFromTheseFiles(one);
+  const workloads = owned.filter((one) => hasPods(one) && isAffected(one));
   const foreign = selectEndangered(place, [...selectDeclaredClaims(project, owned), ...workloads]);
   const safeWay = place.copy
     ? 'Another name after --copy gives this directory a copy of its own'

@@ -169,6 +169,12 @@ describe('a project that the first directory has started', () => {
     expect(await countClaims()).toBe(0);
   });
 
+  it('keeps its services when a new clone at its path has others', async () => {
+    renameSync(join(root, 'first'), join(root, 'moved'));
+    write('first', withoutData);
+    await expectRefusal(() => upIn('first'), 'would remove the service "db"');
+  });
+
   it('passes to a new clone at its path that accepts it once', async () => {
     rmSync(join(root, 'first'), { recursive: true });
     cpSync(join(root, 'second'), join(root, 'first'), { recursive: true });

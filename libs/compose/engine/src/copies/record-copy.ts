@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { resources } from '#api';
 import { ComposeError, imageOf, positionOf, type Project, type ProjectOptions } from '#compose';
-import { ignoring, jsonEquals, UserError } from '#machinery';
+import { ignoring, UserError } from '#machinery';
 import { type CopyHost, type CopyRecord, isSameCopy, namespaceOfCopy } from '../state/copy-host';
 import { type Session } from '../state/session';
 import { identifyDirectory } from '../state/working-directory';
@@ -40,8 +40,8 @@ export async function recordCopy(
     const next = { ...place, ...(directoryId && { directoryId }), images: [...new Set([...known.images, ...built])] };
     return known === copy ? [...records, next] : records.map((one) => (one === known ? next : one));
   };
-  const records = await host.readRecords();
-  if (!jsonEquals(update(records), records)) await host.updateRecords(update);
+  // Also if `update` changes nothing, because the host may have followed the directory to a place that is not on disk yet.
+  await host.updateRecords(update);
 }
 
 /** @throws UserError if the copy belongs to another directory that still exists. No flag accepts that */

@@ -3,12 +3,13 @@ import { mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { resources } from '#api';
-import { projectLabel } from '#compose';
+import { loadProject, projectLabel } from '#compose';
 import { type PlanFlags } from '#plans';
 import { Shop } from '../engine.fixture';
 import { type CopyHost, type CopyRecord } from '../state/copy-host';
 import { digestAnnotation } from '../state/project-objects';
 import { identifyDirectory } from '../state/working-directory';
+import { recordCopy } from './record-copy';
 import { pruneCopies } from './remove-copies';
 import { describeNewCopy, followWorktree } from './select-copy';
 
@@ -24,17 +25,23 @@ function git(command: string): void {
   execFileSync('git', [...settings, ...command.split(' ')], { cwd: join(root, 'shop'), stdio: 'ignore' });
 }
 
-function prune(flags: PlanFlags, directory = ''): Promise<CopyRecord[]> {
-  const host: CopyHost = {
-    readRecords: async () => records.map((copy) => followWorktree(copy, join(root, directory))),
-    updateRecords: async (change) => void (records = change(records)),
+function openHost(directory: string): CopyHost {
+  const read = () => records.map((copy) => followWorktree(copy, join(root, directory)));
+  return {
+    readRecords: async () => read(),
+    updateRecords: async (change) => {
+      records = change(read());
+    },
     exclusively: (_, work) => work(),
     copyVolumes: async () => 0,
     measureVolumes: async () => ({}),
     removeImages: async () => undefined,
   };
+}
+
+function prune(flags: PlanFlags, directory = ''): Promise<CopyRecord[]> {
   const session = shop.session();
-  return pruneCopies(session, host, session.objects.clock, flags);
+  return pruneCopies(session, openHost(directory), session.objects.clock, flags);
 }
 
 const moveFar = () => renameSync(join(root, 'shop-fix'), join(root, 'far/away/fix'));
@@ -43,7 +50,7 @@ const countClaims = () => shop.api.list(resources.persistentVolumeClaims).length
 beforeEach(async () => {
   root = realpathSync(mkdtempSync(join(tmpdir(), 'nestor-prune-')));
   for (const directory of ['shop/app', 'far/away']) mkdirSync(join(root, directory), { recursive: true });
-  writeFileSync(join(root, 'shop/app/compose.yaml'), 'name: shop');
+  writeFileSync(join(root, 'shop/app/compose.yaml'), '{ name: shop, services: { web: { image: web } } }');
   for (const command of ['init', 'add .', 'commit -m first', 'worktree add ../shop-fix']) git(command);
   const cwd = join(root, 'shop-fix/app');
   const copy = await describeNewCopy({ cwd, env: {}, note: () => undefined }, { copy: 'fix' });
@@ -86,6 +93,13 @@ it('does not delete a running copy unasked, also if git has forgotten its worktr
 it.each(['far/away/fix', 'far/away/fix/app'])('keeps a moved copy when it runs in %s', async (directory) => {
   moveFar();
   expect(await prune({ yes: true }, directory)).toEqual([]);
+});
+
+it('keeps a moved copy from anywhere after an up in its new place', async () => {
+  moveFar();
+  const source = { cwd: join(root, 'far/away/fix/app'), env: {}, note: () => undefined };
+  await recordCopy(openHost('far/away/fix/app'), records[0]!, loadProject(source), source);
+  expect(await prune({ yes: true })).toEqual([]);
 });
 
 it('follows a moved directory, and not a new one at its path', () => {
