@@ -33,7 +33,7 @@ export async function withCluster<T>(options: ClusterOptions, use: (cluster: Clu
   try {
     return await use({ client, access, local: directory && localCluster(directory) });
   } catch (error) {
-    if (directory !== undefined && hasReason(error, 'ServiceUnavailable')) {
+    if (directory !== undefined && hasReason(error, 'ServiceUnavailable', 'Timeout')) {
       await checkNotStopped(directory);
       throw new UserError(`the cluster at ${access.server} does not respond; see ${commandFor(directory, 'status')}`);
     }
