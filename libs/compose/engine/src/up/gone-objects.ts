@@ -45,26 +45,33 @@ export function selectOrphans(
   return existing.filter((one) => services.includes(serviceOf(one)) && !gone.includes(one));
 }
 
-/** A database starts empty if it gets another name and has an anonymous volume, or if its volume gets another name. That looks like lost data. */
+/** A database starts empty if it gets another name and has an anonymous volume, or if its volume is renamed or no longer mounted. That looks like lost data. */
 export function findLeftVolumeRisks(plan: Plan, existing: readonly LiveObject[], gone: readonly LiveObject[]): Risk[] {
   const workloads = plan.services.map(({ workload }) => workload);
   const written = workloads.map(serviceOf);
   const ending = existing.filter((one) => hasPods(one) && (gone.includes(one) || written.includes(serviceOf(one))));
   const [before, after] = [ending.flatMap(listClaimMounts), workloads.flatMap(listClaimMounts)];
   const volumes = volumesByClaim(existing);
+  const created = [...volumesByClaim(plan.objects).keys()].filter((claim) => !volumes.has(claim));
+  const containers = withGuests(plan.services).map(({ container }) => container);
   return [...volumes].flatMap(([claim, volume]) => {
     if (after.some((one) => one.claim === claim)) return [];
     const isAnonymous = claim === anonymousClaimName(volume);
-    const paths = before.filter((one) => one.claim === claim).map(({ path }) => path);
-    // A service that is only removed starts nothing empty, and neither does one that gets a volume with data.
-    const hasSuccessor = isAnonymous
-      ? withGuests(plan.services).some(({ container }) =>
-          container.volumeMounts?.some(({ mountPath }) => paths.includes(mountPath)),
-        )
-      : after.some(
-          (one) => paths.includes(one.path) && !volumes.has(one.claim) && volumesByClaim(plan.objects).has(one.claim),
-        );
-    if (!hasSuccessor) return [];
+    const mounts = before.filter((one) => one.claim === claim);
+    const isUsedElsewhere = existing.some(
+      (one) => hasPods(one) && !ending.includes(one) && listClaimMounts(one).some((mount) => mount.claim === claim),
+    );
+    const startsEmpty = ({ service, path }: ClaimMount): boolean => {
+      if (isAnonymous)
+        return containers.some(({ volumeMounts }) => volumeMounts?.some(({ mountPath }) => mountPath === path));
+      const successors = after.filter(
+        (one) => one.path === path && (one.service === service || !written.includes(service)),
+      );
+      if (successors.length > 0) return successors.some((one) => created.includes(one.claim));
+      // A service that is only removed starts nothing empty.
+      return written.includes(service) && !isUsedElsewhere;
+    };
+    if (!mounts.some(startsEmpty)) return [];
     return {
       name: nameRisk('unmount', claim),
       harm: `the ${isAnonymous ? 'anonymous ' : ''}volume ${volume} is no longer mounted; its data stays in the claim ${claim}, and is not copied`,
@@ -73,11 +80,17 @@ export function findLeftVolumeRisks(plan: Plan, existing: readonly LiveObject[],
   });
 }
 
-function listClaimMounts(workload: LiveObject): { claim: string; path: string }[] {
+interface ClaimMount {
+  readonly service: string | undefined;
+  readonly claim: string;
+  readonly path: string;
+}
+
+function listClaimMounts(workload: LiveObject): ClaimMount[] {
   const { template } = asJob(workload).spec ?? {};
   const mounts = containersOf(template).flatMap(({ volumeMounts = [] }) => volumeMounts);
   return mounts.flatMap(({ name, mountPath: path }) => {
     const claim = template?.spec?.volumes?.find((one) => one.name === name)?.persistentVolumeClaim?.claimName;
-    return claim === undefined ? [] : { claim, path };
+    return claim === undefined ? [] : { service: serviceOf(workload), claim, path };
   });
 }
