@@ -56,7 +56,7 @@ describe('a deploy that could do harm', () => {
     expect(await lab.as('ann', 'kubectl get deployments,replicasets,pods,configmaps -o json')).not.toMatch(
       /leaked-|rotated-/,
     );
-    await expect(compose('leaked-$x', 1, 'up --yes')).rejects.toThrow('--accept old-secret:NESTOR_CACHE_PASSWORD');
+    await expect(compose('leaked-$x', 1, 'up --yes')).rejects.toThrow('--accept old-secret:CACHE_PASSWORD');
     await expect(compose('', 1, 'rollback 1 --yes')).rejects.toThrow('add --keep-secrets');
     await compose('', 1, 'rollback 1 --keep-secrets');
     expect(await lab.compose('ann', 'exec -T cache cat /tmp/given')).toBe('1 rotated-$(x)\n');

@@ -2,8 +2,8 @@
 import { nameRisk, type Risk } from '#plans';
 import { hasPods, type LiveObject, serviceOf } from '../state/project-objects';
 import { type RecordContent } from '../state/records';
-import { listSecretValues, type SecretValue } from '../state/variables';
-import { collectPasswords, locateVisiblePasswords, movedPasswordPrefix } from '../up/passwords';
+import { listSecretValues, movedPasswordPrefix, nameInFiles, type SecretValue } from '../state/variables';
+import { collectPasswords, locateVisiblePasswords } from '../up/passwords';
 import { selectChangedSecrets } from './undo-risks';
 
 const safeWay = "Instead, restore that release's files in a new commit, and run nestor compose up";
@@ -19,7 +19,9 @@ export function findRecordedPasswordRisks(record: RecordContent, live: readonly 
   const moved = present.filter(
     ({ name, service }) => name.startsWith(movedPasswordPrefix) && services.includes(service),
   );
-  const missing = moved.filter((one) => listVisible([one], manifests).length === 0).map(nameOf);
+  const missing = moved
+    .filter((one) => listVisible([one], manifests).length === 0)
+    .map(({ name }) => nameInFiles(name));
   return [
     ...[...new Set([...replaced, ...missing])].map((name) => ({
       name: nameRisk('old-secret', name),
@@ -35,10 +37,6 @@ export function findRecordedPasswordRisks(record: RecordContent, live: readonly 
 }
 
 function listVisible(values: readonly SecretValue[], objects: readonly LiveObject[]): string[] {
-  const passwords = collectPasswords(values.map((one) => [nameOf(one), one.value]));
+  const passwords = collectPasswords(values.map((one) => [nameInFiles(one.name), one.value]));
   return [...locateVisiblePasswords(passwords, objects).keys()];
-}
-
-function nameOf({ name }: SecretValue): string {
-  return name.startsWith(movedPasswordPrefix) ? name.slice(movedPasswordPrefix.length) : name;
 }

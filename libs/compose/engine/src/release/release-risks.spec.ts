@@ -142,7 +142,7 @@ describe('passwords and keys', () => {
     );
   const first = { PASSWORD: 'leaked-1', TOKEN: 'leaked-2', SIGNING: 'leaked-3' };
   const rotated = { PASSWORD: 'rotated-1', TOKEN: 'rotated-2', SIGNING: 'rotated-3' };
-  const oldSecrets = ['old-secret:DATABASE', 'old-secret:NESTOR_TOKEN', 'old-secret:signing'];
+  const oldSecrets = ['old-secret:DATABASE', 'old-secret:TOKEN', 'old-secret:signing'];
   const deploy = (env: Record<string, string>, image?: string) => findRefusals(() => shop.up(content(image), { env }));
   const back = (options: Partial<RollbackOptions>) =>
     findRefusals(() => rollback(shop.session(), { waitTimeout: 60, ...options }));
@@ -226,11 +226,20 @@ it.each([
   expect(await findRefusals(() => shop.up(content, { env: after }))).toEqual(risks);
 });
 
-it('does not start a service empty because its volume has another name', async () => {
+it('does not start a service empty because its volume is renamed or not mounted', async () => {
   const content = (data: object) => file({ db: server('db:1', { volumes: ['data:/data'] }) }, { volumes: { data } });
   await shop.up(content({}));
   expect(await findRefusals(() => shop.up(content({ name: 'orders' })))).toEqual(['unmount:data']);
+  expect(await findRefusals(() => shop.up(file({ db: server('db:1') })))).toEqual(['unmount:data']);
   expect(await findRefusals(() => shop.up(content({ name: 'data', external: true })))).toEqual([]);
+});
+
+it('names the ports that open and close in the plan', async () => {
+  const content = (open: number[]) =>
+    file({ mail: server('mail:1', { ports: ['25:25', '587:587'], 'x-nestor': { public: open } }) });
+  await shop.up(content([25]));
+  await shop.up(content([587]));
+  expect(shop.lines.join('\n')).toContain('added public port: 587/tcp of mail\n  removed public port: 25/tcp of mail');
 });
 
 it('asks about a risk on a terminal, once', async () => {

@@ -8,6 +8,7 @@ import { findNarrowedPorts, findReopenedPorts } from '../state/port-risks';
 import { hasPods, type LiveObject, type ProjectObjects } from '../state/project-objects';
 import { gitStateOf, listRecords, type RecordContent, type ReleaseRecord } from '../state/records';
 import { type LiveRelease } from '../state/release-objects';
+import { nameInFiles } from '../state/variables';
 import { Convergence } from '../up/convergence';
 import { type FilesContent } from '../up/files-content';
 import { findGone } from '../up/gone-objects';
@@ -115,7 +116,7 @@ export async function findUpRisks(
 export function findRollbackRisks({ manifests }: RecordContent, now: LiveState): Risk[] {
   const secrets = selectChangedSecrets({ wanted: manifests, existing: now.owned });
   return [
-    ...[...new Set(secrets.map(({ name }) => name))].map((name) => ({
+    ...[...new Set(secrets.map(({ name }) => nameInFiles(name)))].map((name) => ({
       name: nameRisk('old-secret', name),
       harm: `${name} would return to its value of that release, which has been replaced since, and may have leaked`,
       safeWay: 'To keep the present passwords and keys, add --keep-secrets',

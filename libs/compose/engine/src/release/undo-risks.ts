@@ -8,7 +8,7 @@ import { type GitHistory, SHORT_COMMIT_LENGTH } from '../state/git-state';
 import { hasPods, type LiveObject, serviceOf } from '../state/project-objects';
 import { type ReleaseRecord } from '../state/records';
 import { imageIdsOf } from '../state/revisions';
-import { listSecretValues, readVariables, type SecretValue } from '../state/variables';
+import { listSecretValues, nameInFiles, readVariables, type SecretValue } from '../state/variables';
 import { editedVariablesAnnotation } from '../up/describe-changes';
 import { nameDowngradeRisk } from './data-owners';
 import { formatServiceImages } from './record-release';
@@ -108,7 +108,8 @@ export function selectChangedSecrets({ wanted, existing }: Change): SecretValue[
 
 /** The changed passwords and keys that become empty, or return to a value that the project has had. */
 export function findSecretRisks(changed: readonly SecretValue[], history: readonly string[]): Risk[] {
-  return changed.flatMap(({ name, value, digest }) => {
+  return changed.flatMap(({ name: variable, value, digest }) => {
+    const name = nameInFiles(variable);
     if (value === '') return describeEmptyValue(name);
     if (!history.includes(digest)) return [];
     return {

@@ -17,7 +17,11 @@ export function judgeSites(sites: readonly Site[] = []): SitesVerdict | undefine
       ({ host, failure = 'its DNS record or its certificate is missing or wrong' }) =>
         `https://${host} does not respond: ${failure}`,
     );
-    return { exitCode: 1, message: `the release is deployed, but ${failures.join('; ')}` };
+    const isByRelease = broken.some(({ state, isNew }) => state === 'unresponsive' && !isNew);
+    const wayBack = isByRelease
+      ? '\nIf this release is the cause, return to the one before with: nestor compose rollback'
+      : '';
+    return { exitCode: 1, message: `the release is deployed, but ${failures.join('; ')}${wayBack}` };
   }
   if (open.length === 0) return undefined;
   const hosts = open.map(({ host }) => host).join(', ');

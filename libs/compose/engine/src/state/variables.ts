@@ -8,6 +8,13 @@ const secretName = /PASS|SECRET|TOKEN|KEY(?!CLOAK)|CREDENTIAL|SALT|DSN|(^|_)PW($
 /** Such a variable says where a password is, and is not the password. */
 const locationName = /_(FILE|PATH|DIR)$/i;
 const urlWithPassword = /:\/\/[^\s/:@]*:[^\s/@]+@/;
+/** Starts the name of a variable that `up` adds for a password in a command. */
+export const movedPasswordPrefix = 'NESTOR_';
+
+/** The name by which the user knows a variable. */
+export function nameInFiles(variable: string): string {
+  return variable.startsWith(movedPasswordPrefix) ? variable.slice(movedPasswordPrefix.length) : variable;
+}
 
 /** Judges by the variable's name, and by whether the value is a URL with a password. */
 export function isSecretVariable(name: string, value: string): boolean {

@@ -1,6 +1,7 @@
 // The plan of a release, for people and for `-o json`. It names variables, and never their values.
 import { type CronJob } from '#api';
 import { type Manifest, objectId } from '#compose';
+import { listOpenPorts } from '#compose/ports';
 import { readPins, shortId, taggedName } from '#images/pins';
 import { jsonEquals } from '#machinery';
 import { hostsOf } from '../control/handover';
@@ -38,6 +39,8 @@ export interface ServiceChange {
 export interface ReleasePlan {
   readonly services: readonly ServiceChange[];
   readonly domains: Omit<NameChanges, 'changed'>;
+  /** The ports that other machines can reach, such as `25/tcp of mail`. */
+  readonly ports: Omit<NameChanges, 'changed'>;
 }
 
 interface ServiceFacts extends Pick<ServiceChange, 'action' | 'isUnavailable' | 'stopsRun'> {
@@ -61,9 +64,9 @@ export function describeChanges({ services, objects, existing, gone }: ChangeFac
     const isKept = existing.some((live) => objectId(live) === objectId(workload) && isCurrent(live, workload));
     return { workload, action: isKept ? 'keep' : 'schedule', isUnavailable: false } as const;
   });
-  const ending = new Set([...gone, ...objects].map(objectId));
-  const before = hostsOf(existing);
-  const after = hostsOf([...existing.filter((one) => !ending.has(objectId(one))), ...objects]);
+  const written = [...objects, ...services.map(({ workload }) => workload)];
+  const ending = new Set([...gone, ...written].map(objectId));
+  const afterwards = [...existing.filter((one) => !ending.has(objectId(one))), ...written];
   const all: ServiceFacts[] = [...services, ...scheduled, ...removed];
   return {
     services: all.map(({ workload, action, isUnavailable, stopsRun }) => {
@@ -88,15 +91,21 @@ export function describeChanges({ services, objects, existing, gone }: ChangeFac
         stopsRun,
       };
     }),
-    domains: {
-      added: after.filter((one) => !before.includes(one)),
-      removed: before.filter((one) => !after.includes(one)),
-    },
+    domains: compareNames(hostsOf(existing), hostsOf(afterwards)),
+    ports: compareNames(namePublicPorts(existing), namePublicPorts(afterwards)),
   };
 }
 
-/** A line for each service and for the domains. */
-export function formatChanges({ services, domains }: ReleasePlan): string[] {
+function namePublicPorts(objects: readonly LiveObject[]): string[] {
+  return [...new Set(objects.flatMap(listOpenPorts).map(({ service, port }) => `${port} of ${service}`))];
+}
+
+function compareNames(before: readonly string[], after: readonly string[]): Omit<NameChanges, 'changed'> {
+  return { added: after.filter((one) => !before.includes(one)), removed: before.filter((one) => !after.includes(one)) };
+}
+
+/** A line for each service, and for the domains and public ports. */
+export function formatChanges({ services, domains, ports }: ReleasePlan): string[] {
   return [
     ...services.flatMap((change) => [
       `${change.service} ${describeAction(change)}`,
@@ -107,6 +116,7 @@ export function formatChanges({ services, domains }: ReleasePlan): string[] {
       ...change.undoes.map((name) => `  this undoes the change of ${name} that was made in the dashboard`),
     ]),
     ...formatNames('domain', domains),
+    ...formatNames('public port', ports),
   ];
 }
 

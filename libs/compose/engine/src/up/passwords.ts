@@ -4,7 +4,7 @@ import { objectId, type Project } from '#compose';
 import { isObject } from '#machinery';
 import { nameRisk, type Risk } from '#plans';
 import { type LiveObject, serviceOf } from '../state/project-objects';
-import { isSecretVariable } from '../state/variables';
+import { isSecretVariable, movedPasswordPrefix } from '../state/variables';
 
 /** Shorter values appear in any manifest by chance. */
 const SHORTEST_PASSWORD = 6;
@@ -16,8 +16,6 @@ const passwordName = /(PASS(WORD|WD)?|_PWD?|SECRET|TOKEN|(API|ACCESS|MASTER|SECR
 /** A flag and its value. A value that starts like a flag, a path or a variable of the shell is no password. */
 const flagWithValue = /(?<=^|\s)--?(\w[\w.-]*)[= ]["']?([^\s"'$/.-][^\s"']*)/g;
 const passwordInUrl = /:\/\/[^\s/:@]*:([^\s/@$]+)@/g;
-/** Starts the name of a variable that holds a password of a command. */
-export const movedPasswordPrefix = 'NESTOR_';
 
 /** By name, the passwords and keys of a project. The longest comes first, because it may contain another. */
 export type Passwords = ReadonlyMap<string, string>;
