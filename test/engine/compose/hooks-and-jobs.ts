@@ -39,6 +39,19 @@ export function describeHooksAndJobs(cluster: NestorCluster, shop: Shop): void {
       expect((await compose('exec', '-T', 'worker', 'busybox', 'id', '-u')).stdout).toBe('4321\n');
     });
 
+    it('shows a service that is down after a failed pre_start, and starts its earlier version', async () => {
+      prepare({ services: { worker } });
+      await compose('up');
+      prepare({ services: { worker: { ...worker, pre_start: [{ command: ['sh', '-c', 'echo no table; exit 7'] }] } } });
+      await expect(compose('up')).rejects.toThrow('exited with code 7');
+      expect((await compose('ps', '--all')).stdout).toMatch(/worker +Exited[^]*worker-pre-start .*Exited \(7\)/);
+      await expect(cluster.nestor('why', '-n', 'hooks', '--kubeconfig', cluster.kubeconfig)).rejects.toMatchObject({
+        stdout: expect.stringMatching(/worker was not started[^]*no table/),
+      });
+      await compose('start', '--wait');
+      expect((await compose('ps', '--all')).stdout).not.toContain('Exited');
+    });
+
     it('starts a job on its schedule, and others with run, after the jobs that they depend on', async () => {
       const manual = { ...base, triggers: { manual: true } };
       const jobs = {

@@ -1,4 +1,5 @@
 /** @needs root nats busybox */
+import { eventually } from '../../tools/eventually';
 import { START_MS } from '../servers-lab';
 import { ShopLab } from './shop-lab';
 
@@ -6,7 +7,7 @@ jest.setTimeout(2 * START_MS);
 
 describe("hooks in a team's releases", () => {
   let lab: ShopLab;
-  const app = (version: string, exitCode = 0) => ({
+  const app = (version: string, end = 'exit 0') => ({
     app: {
       image: 'app',
       command: ['/bin/busybox', 'sleep', '600'],
@@ -15,9 +16,7 @@ describe("hooks in a team's releases", () => {
       restart: 'always',
       stop_grace_period: '1s',
       volumes: ['data:/data'],
-      pre_start: [
-        { user: 'root', command: ['sh', '-c', `echo $$VERSION | /bin/busybox tee -a /data/log; exit ${exitCode}`] },
-      ],
+      pre_start: [{ user: 'root', command: ['sh', '-c', `echo $$VERSION | /bin/busybox tee -a /data/log; ${end}`] }],
       post_start: [{ user: 'root', command: ['/bin/busybox', 'chown', '4321', '/data/log'] }],
     },
   });
@@ -37,7 +36,26 @@ describe("hooks in a team's releases", () => {
 
   it('returns to the earlier version if pre_start fails, and shows its last words', async () => {
     await lab.compose('ann', 'up', app('two'));
-    await expect(lab.compose('ann', 'up', app('three', 7))).rejects.toThrow(/exited with code 7\s+three/);
+    await expect(lab.compose('ann', 'up', app('three', 'exit 7'))).rejects.toThrow(/exited with code 7\s+three/);
     expect(await inApp('env')).toContain('VERSION=two');
+  });
+
+  it('stops pre_start with cancel, before the earlier version starts', async () => {
+    await lab.compose('ann', 'up', app('two'));
+    const release = lab.start('ann', 'up', app('four', 'sleep 600'));
+    await eventually(async () => expect(await lab.compose('ann', 'ps --all')).toMatch(/app-pre-start .* Up /));
+    expect(await lab.compose('ann', 'cancel')).toMatch(/Hook pre_start of app stopped[^]*serves now/);
+    expect(await release.exitCode).toBe(1);
+    expect(await lab.compose('ann', 'ps --all')).not.toContain('app-pre-start');
+    expect(await inApp('env')).toContain('VERSION=two');
+  });
+
+  it('returns after a timeout only when pre_start has ended', async () => {
+    await lab.compose('ann', 'up', app('two'));
+    const slow = app('five', 'sleep 12; echo ended >>/data/log');
+    await expect(lab.compose('ann', 'up --wait-timeout 6', slow)).rejects.toThrow(
+      /Waiting for pre_start of app[^]*serves now/,
+    );
+    expect(await inApp('tail -n 2 /data/log')).toBe('five\nended\n');
   });
 });
