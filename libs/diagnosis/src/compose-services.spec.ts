@@ -149,6 +149,11 @@ describe('a pre_start hook', () => {
 });
 
 describe('a service that has ended', () => {
+  it('with its machine has not crashed', () => {
+    const status = { ready: false, state: { terminated: { exitCode: 255, reason: 'Unknown' } } };
+    expect(idsIn(snapshot(service('db', { containers: [[{}, status]] })))).toEqual(['container-interrupted']);
+  });
+
   it.each([
     ['Never', 0, []],
     ['OnFailure', 0, []],

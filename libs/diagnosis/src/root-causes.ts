@@ -109,6 +109,7 @@ function mergeSymptoms(groups: readonly Group[]): void {
 /** These say that a container fails, and not why. */
 const unexplained: ReadonlySet<ProblemId> = new Set([
   'container-crashes',
+  'container-interrupted',
   'init-container-fails',
   'init-container-stuck',
   'readiness-probe-fails',

@@ -839,6 +839,10 @@ export const chinese: Catalogue = {
       summary: '容器“{container}”中的程序已崩溃，但容器仍在运行。',
       nextStep: '请修正其日志指出的问题。',
     },
+    'container-interrupted': {
+      summary: '容器“{container}”随其机器或运行时一起终止，例如因为断电。',
+      nextStep: '如果它没有自行重新启动，请检查它未完成的工作，然后再次运行它。',
+    },
     'container-crashes': {
       summary: '容器“{container}”崩溃，退出码为 {exitCode}。',
       nextStep: '请解决其日志指出的问题。',

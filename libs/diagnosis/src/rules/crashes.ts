@@ -127,6 +127,9 @@ export function terminationProblem(context: Context, subject: ContainerInPod, en
   const { reason = 'Error', exitCode, message, finishedAt: since } = ended;
   if (reason === 'StartError' || reason === 'ContainerCannotRun')
     return { ...startProblem(context.view, subject, message ?? reason), since };
+  // The runtime has not seen the exit, so the code and the log say nothing about the program.
+  if (reason === 'Unknown' && exitCode === 255)
+    return problem('container-interrupted', { container: subject.container.name }, { since });
   const logged = lastWords(context.view.logOf(subject.pod, subject.container.name));
   const lines = logged.length > 0 ? logged : (message?.trim().split('\n') ?? []);
   const killed = reason === 'OOMKilled' ? memoryProblem(subject) : killedProblem(context.view, subject, ended);

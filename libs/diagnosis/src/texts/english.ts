@@ -920,6 +920,10 @@ export const englishCauses = {
     summary: 'The program in container "{container}" has crashed, although the container keeps running.',
     nextStep: 'Correct what its log names.',
   },
+  'container-interrupted': {
+    summary: 'Container "{container}" has ended together with its machine or runtime, as in a power cut.',
+    nextStep: 'If it has not started again by itself, check what it has left unfinished, and run it again.',
+  },
   'container-crashes': {
     summary: 'Container "{container}" crashes with exit code {exitCode}.',
     nextStep: 'Correct what its log names.',

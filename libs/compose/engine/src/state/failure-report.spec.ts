@@ -1,11 +1,13 @@
+import { replicated } from '#volumes/replicated';
 import { Shop } from '../engine.fixture';
 import { Observer, type ServiceFailure } from './observer';
 
 const earlierLines = Array.from({ length: 20 }, (_, index) => `line ${index + 1}`);
 
 /** Explains the failure of a service whose only pod has exited after logging `lastLine`. */
-function explain(kind: 'Job' | 'Deployment', lastLine: string): Promise<ServiceFailure> {
-  const spec = { nodeName: 'one', containers: [{ name: 'app' }] };
+function explain(kind: 'Job' | 'Deployment', lastLine: string, claims: object[] = []): Promise<ServiceFailure> {
+  const volumes = claims.map(() => ({ name: 'data', persistentVolumeClaim: { claimName: 'data' } }));
+  const spec = { nodeName: 'one', containers: [{ name: 'app' }], volumes };
   const conditions = [{ type: 'Failed', status: 'True', reason: 'BackoffLimitExceeded' }];
   const object = {
     kind,
@@ -24,7 +26,11 @@ function explain(kind: 'Job' | 'Deployment', lastLine: string): Promise<ServiceF
       ],
     },
   };
-  const lists: Record<string, object[]> = { [`${kind.toLowerCase()}s`]: [object], pods: [pod] };
+  const lists: Record<string, object[]> = {
+    [`${kind.toLowerCase()}s`]: [object],
+    pods: [pod],
+    persistentvolumeclaims: claims,
+  };
   const session = new Shop().session();
   jest.spyOn(session.objects.client, 'raw').mockImplementation(async ({ path }) => {
     const resource = /(\w+)(?:\?|$)/.exec(path)![1]!;
@@ -56,4 +62,13 @@ it.each([
 it('advises to read the log after a rollback only if the pod is still there', async () => {
   expect((await explain('Job', 'boom')).reportAfterReturn).toContain('kubectl logs app-1');
   expect((await explain('Deployment', 'boom')).reportAfterReturn).not.toContain('kubectl logs');
+});
+
+it.each([
+  ['StandbyBehind', false],
+  ['PrimaryLost', true],
+])('names a volume with the problem %s as a cause: %s', async (reason, isNamed) => {
+  const conditions = [{ type: replicated.claimCondition, status: 'True', reason, message: 'The volume has trouble.' }];
+  const claim = { metadata: { namespace: 'shop', name: 'data' }, spec: {}, status: { phase: 'Bound', conditions } };
+  expect((await explain('Deployment', 'boom', [claim])).report.includes('The volume has trouble')).toBe(isNamed);
 });

@@ -125,7 +125,10 @@ export class Observer {
       import('#diagnosis/gather'),
     ]);
     const snapshot = await gather(client, { namespaces: [namespace], now: clock.now() });
-    const all = diagnose(snapshot);
+    // A volume that only lacks a standby works, and so is not why a service fails.
+    const all = diagnose(snapshot).filter(
+      ({ id, severity }) => id !== 'replicated-volume-problem' || severity === 'critical',
+    );
     const causes = failures.flatMap(({ object }) =>
       causesOf(all, { kind: object.kind, namespace, name: object.metadata?.name ?? '' }),
     );
