@@ -269,6 +269,8 @@ export class ReleaseRecovery {
   /** @throws UserError if a migration that the return would harm does not end */
   private async waitUntilSafe(rollout: RestoreRollout, now: Snapshot, limitMs: number): Promise<void> {
     const migrations = selectHarmedByReturn(rollout, now, this.journal.status.failedServices ?? []);
+    // These are of a release that this one has replaced.
+    if (this.job.spec.cancel !== undefined) return this.stopWork(migrations);
     if (migrations.length === 0) return;
     const names = formatMigrations(migrations);
     await this.journal.save({
@@ -342,14 +344,17 @@ export class ReleaseRecovery {
 
   /** Stops the hooks and Jobs that this release has started and that still run. Resolves with whether it stopped any. */
   private async stopOwnWork(owned: readonly LiveObject[]): Promise<boolean> {
-    const hooks = this.selectOwnHooks(owned);
-    await removeHookPods(this.session, hooks);
-    const running = this.selectRunningJobs(owned);
-    for (const job of running) {
+    const work = [...this.selectOwnHooks(owned), ...this.selectRunningJobs(owned)];
+    await this.stopWork(work);
+    return work.length > 0;
+  }
+
+  private async stopWork(work: readonly LiveObject[]): Promise<void> {
+    await removeHookPods(this.session, work.filter(isHookPod));
+    for (const job of work.filter(isWorkload)) {
       await stopWorkload(this.session.objects, job, {});
       this.session.reporter.say(`Service ${serviceOf(job)} stopped`);
     }
-    return hooks.length + running.length > 0;
   }
 
   /** A timeout does not end a migration, which may only be slow. */

@@ -124,7 +124,7 @@ describe('a job that changes', () => {
 
 describe('a run of a schedule', () => {
   function addRun(phase: string, state: object): void {
-    const { metadata, spec } = shop.api.get(resources.cronJobs, 'shop/report')!.spec!.jobTemplate.spec!.template;
+    const { metadata, spec } = shop.api.get(resources.cronJobs, 'shop/report')!.spec.jobTemplate.spec!.template;
     const status = { phase, containerStatuses: [{ name: 'report', state }] };
     const pod = {
       apiVersion: 'v1',
