@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { setTimeout as wait } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type Deployment, type Pod, resources } from '#api';
 import { restartWorkloads } from '#images/build';
@@ -346,7 +347,11 @@ describe('uploaded images', () => {
     const run = await createNode();
     const deployed = await lab.upload(namespace, [one], { keepsLatest: true });
     const { id } = await lab.upload(namespace, [two], { keepsLatest: true });
+    const before = await lab.client.list(uploadedImages, { namespace });
+    // The time of an upload has whole seconds.
+    await wait(1_000);
     await lab.upload(namespace, [one], { keepsLatest: true });
+    expect((await lab.client.list(uploadedImages, { namespace })).items).toEqual(before.items);
     expect(await versions()).toEqual([deployed.id, id]);
     const pinned = await createPod({ annotations: { [pinAnnotation]: `${app}=${id}` } });
     expect([await run(await createPod()), await run(pinned)]).toEqual(['one', 'two']);

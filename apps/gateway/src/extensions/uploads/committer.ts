@@ -143,9 +143,10 @@ export class UploadCommitter {
     const metadata = { namespace, name: objectNameOf(image) };
     const existing = await ignoring(this.client.get(uploadedImages, metadata), 'NotFound');
     const earlier = existing?.spec.versions ?? [];
+    // A new time would ask the workloads that were rolled back from the latest version to run it again.
+    if (keepsLatest && earlier[0]?.id === version.id) return;
     const others = earlier.filter(({ id }) => id !== version.id);
-    const isLatest = !keepsLatest || earlier[0]?.id === version.id;
-    const spec = { image, versions: others.toSpliced(isLatest ? 0 : 1, 0, version) };
+    const spec = { image, versions: others.toSpliced(keepsLatest ? 1 : 0, 0, version) };
     try {
       if (existing === undefined) await this.client.create(uploadedImages, { metadata, spec });
       else await this.client.update(uploadedImages, { ...existing, spec });
