@@ -218,6 +218,8 @@ it.each([
   ['postgres://shop:${LOGIN}@db', { LOGIN: 'sesame' }, { LOGIN: '' }, ['empty-value:VALUE']],
   ['postgres://shop:${PW:-develop}@db', { PW: 'sesame' }, {}, ['default-value:PW']],
   ['postgres://shop:${PW}@${HOST:-db}', { PW: 'sesame' }, { PW: 'rotated' }, []],
+  [null, { VALUE: 'postgres://shop:sesame@db' }, {}, ['empty-value:VALUE']],
+  [null, { VALUE: 'debug' }, {}, []],
   ['${LEVEL:-info}', { LEVEL: 'debug' }, {}, []],
   ['${LEVEL:-}', { LEVEL: 'debug' }, { LEVEL: '' }, []],
 ])('judges the value %s when its variables change from %j to %j', async (VALUE, before, after, risks) => {

@@ -153,7 +153,7 @@ export function findRolledBackImageRisks(
     {
       name: nameRisk('undo-rollback', String(rollback.number)),
       harm: `${shortAuthorName(rollback.author)} has rolled back release ${withdrawn.number}, and this deploy would bring back its image in ${returning.map(serviceOf).join(', ')}`,
-      safeWay: 'Deploy a corrected image',
+      safeWay: 'Deploy a corrected image, unless the fault was elsewhere',
     },
   ];
 }

@@ -1,6 +1,6 @@
 // A secret that a CI job does not get is an empty variable, and an application may then accept any password.
 import { type ConfigMap } from '#api';
-import { type Manifest, objectId, type Project } from '#compose';
+import { labelValue, type Manifest, objectId, type Project } from '#compose';
 import { jsonEquals } from '#machinery';
 import { nameRisk, type Risk } from '#plans';
 import { hasData } from '../control/snapshot';
@@ -35,7 +35,13 @@ export function findEmptyValueRisks(
     }));
   const changes = changed.filter(hasPods).flatMap((one) => listChangedValues(one, wanted, existing));
   const emptied = variables.length > 0 ? [] : findEmptiedValues(project, changes);
-  return [...variables, ...secrets, ...emptied, ...findDefaultPasswords(project, changes)];
+  return [
+    ...variables,
+    ...secrets,
+    ...emptied,
+    ...findDefaultPasswords(project, changes),
+    ...findUnsetPassThroughs(project, existing),
+  ];
 }
 
 interface ChangedValue {
@@ -68,6 +74,20 @@ function findEmptiedValues({ emptyVariables }: Project, changes: readonly Change
       name: nameRisk('empty-value', name),
       harm: `${name} would lose its ${after === '' ? 'value' : 'password'}`,
       safeWay: 'Set its variable for this command; in CI, check that the job gets that secret',
+    }));
+}
+
+/** A variable without a value in `environment` takes that of the command, and is left out if the command has none. */
+function findUnsetPassThroughs({ selected, services }: Project, existing: readonly LiveObject[]): Risk[] {
+  return listSecretValues(existing)
+    .filter(({ name, service, value }) => {
+      const key = selected.find((one) => labelValue(one) === service);
+      return key !== undefined && value !== '' && services[key]?.environment?.[name] === null;
+    })
+    .map(({ name, service }) => ({
+      name: nameRisk('empty-value', name),
+      harm: `the variable ${name} is not set, so ${service} would lose it`,
+      safeWay: 'Set it for this command; in CI, check that the job gets that secret',
     }));
 }
 
