@@ -17,7 +17,7 @@ const RSYNC = 'rsync --archive --hard-links --acls --xattrs --sparse --numeric-i
 const RSYNC_SOME_FAILED = 23;
 const RSYNC_SOME_VANISHED = 24;
 /** Sorts the new list of inodes `$1`, and appends to `$2` the paths of its entries that the earlier list `$0` lacks. */
-const APPEND_MOVED = `export LC_ALL=C; touch "$0" && sort -z -T "\${1%/*}" -o "$1" "$1" &&
+const APPEND_MOVED = `export LC_ALL=C; : >>"$0" && sort -z -T "\${1%/*}" -o "$1" "$1" &&
   comm -z -13 "$0" "$1" >"$1.new" && cut -z -d ' ' -f 2- "$1.new" >>"$2" && sort -z -u -T "\${2%/*}" -o "$2" "$2"`;
 
 export interface ChangesCopy {

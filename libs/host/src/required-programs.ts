@@ -24,7 +24,13 @@ export interface HostFinding {
 /** By use and Debian package. */
 const requiredPrograms: Readonly<Record<HostUse, Readonly<Record<string, string>>>> = {
   servers: { 'nats-server': 'nats-server', 'util-linux': 'setpriv fallocate', coreutils: 'sync mv' },
-  pods: { nftables: 'nft', iproute2: 'ip', mount: 'mount umount', 'util-linux': 'nsenter unshare', coreutils: 'du rm' },
+  pods: {
+    nftables: 'nft',
+    iproute2: 'ip',
+    mount: 'mount umount',
+    'util-linux': 'nsenter unshare',
+    coreutils: 'comm cut du rm sort',
+  },
   'the native runtime': { 'perl-base': 'perl', coreutils: 'cp mknod stty' },
   VXLAN: { iproute2: 'bridge' },
   WireGuard: { 'wireguard-tools': 'wg', 'util-linux': 'setsid', coreutils: 'env' },

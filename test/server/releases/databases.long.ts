@@ -80,7 +80,9 @@ describe('a database on a local volume, for the member of a team', () => {
 
   it('returns a large volume to its state before a migration while the database runs, and back again', async () => {
     await inDb('busybox dd if=/dev/urandom of=/data/large bs=1M count=40 2>&1');
-    const [command] = listCommands(await failureOf(project(1, 'echo harmed >/data/rows; exit 1')));
+    const failure = await failureOf(project(1, 'echo harmed >/data/rows; exit 1'));
+    expect(failure).toContain('nestor volume rollback');
+    const [command] = listCommands(failure);
     const plan = await lab.as('ann', `${command} --yes 2>&1`);
     expect(await inDb('cat /data/rows; busybox wc -c </data/large')).toBe('precious\n41943040\n');
     const [kept] = /before-rollback-\d+/.exec(plan)!;
