@@ -11,7 +11,7 @@ import { listSecretValues } from '../state/variables';
 import { prepareUp } from '../up/prepare-up';
 import { refuseNewRisks } from './release-risks';
 import { rollback, type RollbackOptions } from './rollback';
-import { previewUp } from './up';
+import { previewUp, startProject } from './up';
 
 const server = (image: string, keys = {}) => ({ image, restart: 'always', ...keys });
 const file = (services: object, others = {}) => ({ name: 'shop', services, ...others });
@@ -234,6 +234,38 @@ it('does not start a service empty because its volume is renamed or not mounted'
   expect(await findRefusals(() => shop.up(content({ name: 'orders' })))).toEqual(['unmount:data']);
   expect(await findRefusals(() => shop.up(file({ db: server('db:1') })))).toEqual(['unmount:data']);
   expect(await findRefusals(() => shop.up(content({ name: 'data', external: true })))).toEqual([]);
+});
+
+it.each([
+  ['its mount moves', { volumes: ['data:/date'] }, {}, false],
+  [
+    'it mounts only a folder',
+    { volumes: [{ type: 'volume', source: 'data', target: '/data', volume: { subpath: 'a' } }] },
+    {},
+    false,
+  ],
+  ['its volume is renamed after down', { volumes: ['data:/data'] }, { name: 'orders' }, true],
+])('does not start a database empty because %s', async (_, keys, data, isDown) => {
+  const first = file({ db: server('db:1', { volumes: ['data:/data'] }) }, { volumes: { data: {} } });
+  await shop.up(first);
+  if (isDown) await shop.down(first);
+  const changed = file({ db: server('db:1', keys) }, { volumes: { data } });
+  expect(await findRefusals(() => shop.up(changed))).toEqual(['unmount:data']);
+});
+
+it.each([
+  ['db', ['downgrade:db']],
+  ['web', []],
+])('judges run %s with files that have the earlier image of the database', async (name, risks) => {
+  const content = (image: string) =>
+    file(
+      { db: server(image, { volumes: ['data:/data'] }), web: server('web:1', { depends_on: ['db'] }) },
+      { volumes: { data: {} } },
+    );
+  for (const image of ['db:1', 'db:2']) await shop.up(content(image), { snapshot: false });
+  const session = open(content('db:1'));
+  const run = () => startProject(session, session.project!, { named: [name], oneOff: name, waitTimeout: 60 });
+  expect(await findRefusals(run)).toEqual(risks);
 });
 
 it('names the ports that open and close in the plan', async () => {

@@ -1,19 +1,21 @@
 // Collects the facts for the risks of a release, and checks them again when the release gets its turn in the queue.
-import { type Manifest, objectId } from '#compose';
+import { labelValue, type Manifest, objectId } from '#compose';
 import { describeRelease, isFinished, shortAuthorName } from '#compose/releases';
+import { jsonEquals } from '#machinery';
 import { nameRisk, type Risk, RisksNotAcceptedError, selectUnaccepted } from '#plans';
 import { type GitHistory } from '../state/git-state';
 import { type LivePod } from '../state/pod-state';
 import { findNarrowedPorts, findReopenedPorts } from '../state/port-risks';
-import { hasPods, type LiveObject, type ProjectObjects } from '../state/project-objects';
+import { hasPods, type LiveObject, type ProjectObjects, serviceOf } from '../state/project-objects';
 import { gitStateOf, listRecords, type RecordContent, type ReleaseRecord } from '../state/records';
 import { type LiveRelease } from '../state/release-objects';
 import { nameInFiles } from '../state/variables';
 import { Convergence } from '../up/convergence';
 import { type FilesContent } from '../up/files-content';
 import { findGone } from '../up/gone-objects';
+import { listClaimMounts } from '../up/left-volumes';
 import { type Content } from './content';
-import { selectChangedDataOwners } from './data-owners';
+import { listClaims, selectChangedDataOwners, selectDataOwners } from './data-owners';
 import { selectDowngraded, selectReturningDowngraded } from './downgrades';
 import { readSecretHistory } from './secret-history';
 import {
@@ -95,22 +97,56 @@ export async function findUpRisks(
   content: FilesContent,
   state: ProjectState,
 ): Promise<Risk[]> {
-  const { services, flags, history } = content;
-  const convergence = new Convergence(objects, {
-    services,
-    existing: state.owned,
-    pins: new Map(content.pins),
-    uploads: content.uploads && new Map(content.uploads),
-    flags,
-  });
-  const workloads = services.map((service) => convergence.preview(service));
+  const { history } = content;
+  const workloads = previewWorkloads(objects, content, state);
   const change = { wanted: [...workloads, ...content.objects], gone: findGone(objects, content, state.owned), history };
   return [
     ...(await findFilesRisks(objects, change, state)),
     ...findRolledBackImageRisks(workloads, state.records, history),
     ...findUndoneRolloutRisks({ wanted: workloads, existing: state.owned }, state.records),
-    ...describeDowngrades([...selectDowngraded(workloads, state), ...selectReturningDowngraded(workloads, state)]),
+    ...findDowngradeRisks(workloads, state),
+    ...findMovedMountRisks(workloads, state),
   ];
+}
+
+/** `run` starts its own container and the dependencies that are missing. Either may be a database on its volume. */
+export function findOneOffRisks(objects: ProjectObjects, content: FilesContent, state: ProjectState): Risk[] {
+  const deployed = state.owned.filter(hasPods).map(serviceOf);
+  const isStarted = (one: Manifest): boolean =>
+    serviceOf(one) === labelValue(content.flags.oneOff ?? '') || !deployed.includes(serviceOf(one));
+  return findDowngradeRisks(previewWorkloads(objects, content, state).filter(isStarted), state);
+}
+
+function previewWorkloads(objects: ProjectObjects, content: FilesContent, { owned }: LiveState): Manifest[] {
+  const { services, flags } = content;
+  const convergence = new Convergence(objects, {
+    services,
+    existing: owned,
+    pins: new Map(content.pins),
+    uploads: content.uploads && new Map(content.uploads),
+    flags,
+  });
+  return services.map((service) => convergence.preview(service));
+}
+
+function findDowngradeRisks(workloads: readonly Manifest[], state: ProjectState): Risk[] {
+  return describeDowngrades([...selectDowngraded(workloads, state), ...selectReturningDowngraded(workloads, state)]);
+}
+
+/** A database that finds no files in its place starts empty. `findLeftVolumeRisks` covers the volumes that nothing mounts any more. */
+function findMovedMountRisks(workloads: readonly Manifest[], state: LiveState): Risk[] {
+  const wanted = workloads.flatMap(listClaimMounts);
+  return selectDataOwners(state)
+    .filter((live) => workloads.some((one) => serviceOf(one) === serviceOf(live)))
+    .flatMap((live) => listClaimMounts(live).filter(({ claim }) => listClaims(live).includes(claim)))
+    .filter(
+      (mount) => wanted.some(({ claim }) => claim === mount.claim) && !wanted.some((one) => jsonEquals(one, mount)),
+    )
+    .map(({ service, claim, path }) => ({
+      name: nameRisk('unmount', claim),
+      harm: `${service} has the data of the claim ${claim} at ${path} now, and would no longer find it there`,
+      safeWay: 'Keep that mount as it is, unless the service now looks for its data in the new place',
+    }));
 }
 
 export function findRollbackRisks({ manifests }: RecordContent, now: LiveState): Risk[] {

@@ -28,7 +28,7 @@ import { RiskGate } from '../up/risk-gate';
 import { type UpRequest, withGuests } from '../up/up-flags';
 import { openFilesRollout } from './files-rollout';
 import { formatServiceImages } from './record-release';
-import { findFilesRisks, findRisksWithoutGit, findUpRisks, type ProjectState } from './release-risks';
+import { findFilesRisks, findOneOffRisks, findRisksWithoutGit, findUpRisks, type ProjectState } from './release-risks';
 import { runRollout } from './rollout';
 import { readUsername, type ReleaseOutcome, submitRelease } from './submit-release';
 
@@ -116,8 +116,9 @@ async function prepareAndConfirm(session: Session, project: Project, request: Up
   const { objects } = session;
   const gate = new RiskGate(session, request);
   const isRelease = makesRelease(session, request);
+  const isOnServers = isProductionCluster(session.cluster);
   const reading = Promise.all([
-    isRelease ? listHistory(objects) : ([] as HistoryEntry[]),
+    isOnServers ? listHistory(objects) : ([] as HistoryEntry[]),
     isRelease ? readCheckout(project.directory) : undefined,
   ]);
   const readState = async ({ existing, pods, releases }: Draft | PreparedUp): Promise<ProjectState> => {
@@ -151,7 +152,8 @@ async function prepareAndConfirm(session: Session, project: Project, request: Up
     return [...unchecked, ...(await findUpRisks(objects, content, state))];
   };
   const undone = changesServices ? await findUndone(await readState(prepared)) : [];
-  await gate.pass([...undone, ...prepared.risks]);
+  const ofOneOff = isOnServers && !isRelease ? findOneOffRisks(objects, content, await readState(prepared)) : [];
+  await gate.pass([...undone, ...ofOneOff, ...prepared.risks]);
   if (isRelease && request.dryRun !== true) await publishUploads(session, new Map(content.pins));
   const flags = { ...content.flags, accept: gate.accepted };
   return { prepared: { ...prepared, content: { ...content, flags } }, records, git: checkout?.git, risks: gate.found };

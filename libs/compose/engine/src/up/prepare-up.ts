@@ -35,7 +35,7 @@ import { Convergence } from './convergence';
 import { reportKeptVolumes, VolumeCopier } from './copy-volumes';
 import { findEmptyValueRisks } from './empty-values';
 import { type FilesContent, type PlannedService } from './files-content';
-import { findGone, findLeftVolumeRisks, selectOrphans } from './gone-objects';
+import { findGone, selectOrphans } from './gone-objects';
 import { findImageVolumes, type ImageVolumes } from './image-volumes';
 import {
   applyImageFacts,
@@ -45,6 +45,7 @@ import {
   readDeployedFacts,
   withDeployedDeclarations,
 } from './inspect-images';
+import { findLeftVolumeRisks } from './left-volumes';
 import { chooseUploads, reportEarlierUploads } from './newer-uploads';
 import { findVisiblePasswordRisks, listPasswords } from './passwords';
 import { Planner } from './planner';
@@ -165,7 +166,7 @@ export async function prepareUp(
   const gone = goneFrom(plan);
   if (request.oneOff === undefined) {
     // On a laptop Docker leaves such a volume too, and its owner sees the empty service at once.
-    for (const risk of findLeftVolumeRisks(plan, existing, gone))
+    for (const risk of findLeftVolumeRisks(project, plan, existing, gone))
       if (isProduction) risks.push(risk);
       else note(undefined, risk.harm);
     const { lines, own: orphans } = separateKept(session, selectOrphans(project, existing, gone).filter(isWorkload));
