@@ -23,7 +23,7 @@ export class VersionedShop {
   }
 
   /** Runs `up` with this value of the service's variable. Resolves with all output. */
-  async deploy(program: string, variable: string): Promise<string> {
+  async deploy(program: string, variable: string, ...flags: string[]): Promise<string> {
     const app = {
       image: 'app',
       restart: 'always',
@@ -32,7 +32,7 @@ export class VersionedShop {
       environment: { TEXT: variable },
     };
     await writeFile(this.file, JSON.stringify({ name: 'shop', services: { app } }));
-    return this.compose(program, 'up --wait');
+    return this.compose(program, ['up --wait', ...flags].join(' '));
   }
 
   /** Runs the command as from a laptop, which has no data directory. Resolves with all output. */

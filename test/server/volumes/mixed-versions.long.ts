@@ -132,7 +132,9 @@ describe('a cluster of 0.3.0 on its way to this version', () => {
 
     it("refuse the old command where it would unmount the claim for an image's VOLUME", async () => {
       await shop.upload(NEW, 'five', { Volumes: { '/data': {} } });
-      await shop.deploy(NEW, 'five');
+      // The old command has not recorded the VOLUMEs of the running image.
+      await expect(shop.deploy(NEW, 'five')).rejects.toThrow('--accept container-data:app');
+      await shop.deploy(NEW, 'five', '--accept container-data:app');
       await shop.compose(NEW, 'exec -T app cp /version /data/kept');
       await expect(shop.deploy(oldCommand, 'six')).rejects.toThrow('would lose the volume with the data of /data');
       await shop.expectRunning({ variable: 'five', image: 'five' });
