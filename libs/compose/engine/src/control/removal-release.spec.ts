@@ -42,6 +42,14 @@ it.each([[[]], [['db', 'web']]])('remembers the images that a database has left 
   await expect(shop.up(file)).rejects.toThrow('--accept downgrade:db');
 });
 
+it('remembers where a database has had its volume', async () => {
+  await shop.down(file, {});
+  const moved = { ...file, services: { ...file.services, db: { ...db, volumes: ['data:/date'] } } };
+  await expect(shop.up(moved)).rejects.toThrow(/data at \/date in db instead of data at \/data in db[^]*unmount:data/);
+  await shop.up({ ...file, services: { database: db } }, { accept: ['unread-image:db'] });
+  expect(await shop.list('Deployment')).toEqual(['deployment/database']);
+});
+
 it('removes the project, its volumes, its history and its Releases', async () => {
   await shop.down(file, { volumes: true });
   expect(await shop.list()).toEqual([]);

@@ -7,6 +7,7 @@ import { gitStateOf, hasContent, listHistory, listRecords, readRecord } from '..
 import { type ApiSession } from '../state/session';
 import { recordLeftImages } from './downgrades';
 import { type StatusChange } from './journal';
+import { recordMounts } from './moved-mounts';
 import { addRecord } from './record-release';
 import { type ReleaseJob } from './release-job';
 
@@ -27,7 +28,9 @@ export async function carryOutRemoval(
   try {
     await journal.save({ phase: 'Running', message: null });
     const { objects } = session;
-    await recordLeftImages(objects, { ...(await takeSnapshot(objects)), records: await listRecords(objects) });
+    const [now, records] = await Promise.all([takeSnapshot(objects), listRecords(objects)]);
+    await recordLeftImages(objects, { ...now, records });
+    await recordMounts(objects, now);
     await removeProject(session, removal, () => journal.save({}));
   } catch (error) {
     if (job.isTemporary(error)) throw error;

@@ -1,7 +1,6 @@
 // Collects the facts for the risks of a release, and checks them again when the release gets its turn in the queue.
 import { labelValue, type Manifest, objectId } from '#compose';
 import { describeRelease, isFinished, shortAuthorName } from '#compose/releases';
-import { jsonEquals } from '#machinery';
 import { nameRisk, type Risk, RisksNotAcceptedError, selectUnaccepted } from '#plans';
 import { type GitHistory } from '../state/git-state';
 import { type LivePod } from '../state/pod-state';
@@ -13,10 +12,10 @@ import { nameInFiles } from '../state/variables';
 import { Convergence } from '../up/convergence';
 import { type FilesContent } from '../up/files-content';
 import { findGone } from '../up/gone-objects';
-import { listClaimMounts } from '../up/left-volumes';
 import { type Content } from './content';
-import { listClaims, selectChangedDataOwners, selectDataOwners } from './data-owners';
+import { selectChangedDataOwners } from './data-owners';
 import { selectDowngraded, selectReturningDowngraded } from './downgrades';
+import { findMovedMountRisks } from './moved-mounts';
 import { readSecretHistory } from './secret-history';
 import {
   type Change,
@@ -131,22 +130,6 @@ function previewWorkloads(objects: ProjectObjects, content: FilesContent, { owne
 
 function findDowngradeRisks(workloads: readonly Manifest[], state: ProjectState): Risk[] {
   return describeDowngrades([...selectDowngraded(workloads, state), ...selectReturningDowngraded(workloads, state)]);
-}
-
-/** A database that finds no files in its place starts empty. `findLeftVolumeRisks` covers the volumes that nothing mounts any more. */
-function findMovedMountRisks(workloads: readonly Manifest[], state: LiveState): Risk[] {
-  const wanted = workloads.flatMap(listClaimMounts);
-  return selectDataOwners(state)
-    .filter((live) => workloads.some((one) => serviceOf(one) === serviceOf(live)))
-    .flatMap((live) => listClaimMounts(live).filter(({ claim }) => listClaims(live).includes(claim)))
-    .filter(
-      (mount) => wanted.some(({ claim }) => claim === mount.claim) && !wanted.some((one) => jsonEquals(one, mount)),
-    )
-    .map(({ service, claim, path }) => ({
-      name: nameRisk('unmount', claim),
-      harm: `${service} has the data of the claim ${claim} at ${path} now, and would no longer find it there`,
-      safeWay: 'Keep that mount as it is, unless the service now looks for its data in the new place',
-    }));
 }
 
 export function findRollbackRisks({ manifests }: RecordContent, now: LiveState): Risk[] {

@@ -48,7 +48,7 @@ export function findLeftVolumeRisks(
   });
 }
 
-interface ClaimMount {
+export interface ClaimMount {
   readonly service: string | undefined;
   readonly claim: string;
   readonly path: string;
