@@ -776,7 +776,7 @@ export const chinese: Catalogue = {
     },
     'pre-start-failed': {
       summary: '服务 {service} 未启动，因为其钩子 {container} 以退出码 {exitCode} 退出。',
-      nextStep: '请修正该钩子，然后再次运行 nestor compose up。',
+      nextStep: '请修正该钩子，然后重新启动项目。',
     },
     'post-start-failed': {
       summary: '服务正在运行，但其 post_start 钩子已失败。',

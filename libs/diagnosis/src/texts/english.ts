@@ -848,7 +848,7 @@ export const englishCauses = {
   },
   'pre-start-failed': {
     summary: 'The service {service} was not started, because its hook {container} exited with code {exitCode}.',
-    nextStep: 'Correct the hook, and run nestor compose up again.',
+    nextStep: 'Correct the hook, and bring the project up again.',
   },
   'post-start-failed': {
     summary: 'The service runs, but its post_start hook has failed.',
