@@ -53,7 +53,9 @@ export async function purgeComposeProject(docker: DockerApi, keptId: string): Pr
   if (project === undefined) throw new Error(`the container ${keptId} belongs to no Compose project`);
   const filters = { label: [`${COMPOSE_PROJECT}=${project}`] };
   const containers = (await docker.listContainers({ all: true, filters })).filter(({ Id }) => Id !== keptId);
-  const leftovers = await Promise.all(containers.map((container) => removeContainer(docker, container)));
+  const leftovers: (readonly Leftover[])[] = [];
+  // If containers leave a network at once, Docker 20.10 can miscount its endpoints, and then never removes it.
+  for (const container of containers) leftovers.push(await removeContainer(docker, container));
   leftovers.push(await removeNetworks(docker, filters, containers));
   for (const name of await docker.listVolumeNames({ filters })) {
     // Unlike for containers, a conflict does not mean that the removal is in progress: the volume is in use.
