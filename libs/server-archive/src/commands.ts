@@ -31,10 +31,10 @@ export function compileInstallation(): void {
     );
   }
   const program = join(packageRoot, 'dist/libs/process/bundle/compile.js');
-  // It runs commands against a simulated cluster to warm up. Their output and warnings do not concern the user's cluster.
+  // It runs commands against a simulated cluster to warm up. Their output and notes do not concern the user's cluster.
   const options = { stdio: ['ignore', 'ignore', 'pipe'], encoding: 'utf8' } satisfies SpawnSyncOptions;
   const { status, signal, error, stderr } = spawnSync(process.execPath, [program], options);
-  if (stderr) process.stderr.write(stderr.replaceAll(/^Warning: .*\n/gm, ''));
+  if (stderr) process.stderr.write(stderr.replaceAll(/^Note: .*\n/gm, ''));
   if (status === 0) return;
   const reason = error?.message ?? signal ?? `exit code ${status}`;
   throw new UserError(`cannot compile the bundle (${reason}). Nestor works without that, but starts more slowly`);
