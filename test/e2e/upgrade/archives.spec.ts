@@ -11,7 +11,8 @@ jest.setTimeout(3 * START_MS);
 const FORMS_OF_GATE: Readonly<Record<string, readonly string[]>> = {
   '41d1f868': ['a data directory'],
   b779fd3a: ['a snapshot'],
-  '0b0d9b53': ['a server', 'an encrypted backup'],
+  '0b0d9b53': ['an encrypted backup'],
+  e7273154: ['a server'],
 };
 
 for (const version of readdirSync(__dirname).filter((name) => existsSync(join(__dirname, name, 'server.tar.gz')))) {

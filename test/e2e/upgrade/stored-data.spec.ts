@@ -47,7 +47,7 @@ async function restoreDump(home: string, file: string): Promise<void> {
 }
 
 /** The oldest and the newest. The long tests open the versions between them. */
-const VERSIONS_OF_GATE = ['862ee5ad', '0b0d9b53'];
+const VERSIONS_OF_GATE = ['862ee5ad', 'e7273154'];
 
 for (const version of readdirSync(__dirname).filter((name) => existsSync(join(__dirname, name, 'postgres.sql'))))
   onlyInLongRun(() => describeVersion(version), !VERSIONS_OF_GATE.includes(version));
