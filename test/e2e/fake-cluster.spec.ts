@@ -375,7 +375,8 @@ describe('a cluster of simulated nodes', () => {
     await cluster.nestor('user', 'remove', 'ann');
     expect(await as(first, pods)).toBe(401);
     expect(await bindings()).toEqual([...others, 'rolebinding.rbac.authorization.k8s.io/mine'].sort());
-    const { stdout: second } = await add('--role', 'view');
+    await expect(add('--role', 'view')).rejects.toThrow('--accept inherit-role:default/mine');
+    const { stdout: second } = await add('--role', 'view', '--accept', 'inherit-role:default/mine');
     await eventually(async () => expect(await as(second, '/api/v1/pods')).toBe(200));
     expect(await as(first, pods)).toBe(401);
   });

@@ -244,7 +244,7 @@ volumes: { data: }`;
       ['that have become external', 'external', db.replace('{ data: }', '{ data: { external: true } }'), ['data']],
     ])('keeps volumes %s at down -v', async (_, name, changed, kept) => {
       await withFile(name, 'db.yaml', db, 'up');
-      await withFile(name, 'db.yaml', changed, 'up');
+      await withFile(name, 'db.yaml', changed, 'up', '--accept', 'unmount:data');
       await withFile(name, 'db.yaml', changed, 'down', '-v');
       expect(await namesIn(name)).toEqual(kept);
     });
