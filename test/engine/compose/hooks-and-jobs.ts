@@ -2,6 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../../tools/eventually';
 import { type NestorCluster } from '../../tools/nestor';
+import { onlyInLongRun } from '../../tools/run-settings';
 import { serversImage, type Shop } from './shop';
 
 /** Runs a second project beside the shop. Its containers write what they do to one file. */
@@ -39,17 +40,21 @@ export function describeHooksAndJobs(cluster: NestorCluster, shop: Shop): void {
       expect((await compose('exec', '-T', 'worker', 'busybox', 'id', '-u')).stdout).toBe('4321\n');
     });
 
-    it('shows a service that is down after a failed pre_start, and starts its earlier version', async () => {
-      prepare({ services: { worker } });
-      await compose('up');
-      prepare({ services: { worker: { ...worker, pre_start: [{ command: ['sh', '-c', 'echo no table; exit 7'] }] } } });
-      await expect(compose('up')).rejects.toThrow('exited with code 7');
-      expect((await compose('ps', '--all')).stdout).toMatch(/worker +Exited[^]*worker-pre-start .*Exited \(7\)/);
-      await expect(cluster.nestor('why', '-n', 'hooks', '--kubeconfig', cluster.kubeconfig)).rejects.toMatchObject({
-        stdout: expect.stringMatching(/worker was not started[^]*no table/),
+    onlyInLongRun(() => {
+      it('shows a service that is down after a failed pre_start, and starts its earlier version', async () => {
+        prepare({ services: { worker } });
+        await compose('up');
+        prepare({
+          services: { worker: { ...worker, pre_start: [{ command: ['sh', '-c', 'echo no table; exit 7'] }] } },
+        });
+        await expect(compose('up')).rejects.toThrow('exited with code 7');
+        expect((await compose('ps', '--all')).stdout).toMatch(/worker +Exited[^]*worker-pre-start .*Exited \(7\)/);
+        await expect(cluster.nestor('why', '-n', 'hooks', '--kubeconfig', cluster.kubeconfig)).rejects.toMatchObject({
+          stdout: expect.stringMatching(/worker was not started[^]*no table/),
+        });
+        await compose('start', '--wait');
+        expect((await compose('ps', '--all')).stdout).not.toContain('Exited');
       });
-      await compose('start', '--wait');
-      expect((await compose('ps', '--all')).stdout).not.toContain('Exited');
     });
 
     it('starts a job on its schedule, and others with run, after the jobs that they depend on', async () => {
