@@ -1,12 +1,17 @@
 /** @needs root docker */
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
+import { onlyInLongRun } from '../tools/run-settings';
 import { describeExamples } from './examples';
 import { dockerMachine } from './machines';
 import { describeMainJob } from './main-job';
 
 describe('a Deployment from apply to purge, on Docker', () => {
   const cluster = new NestorCluster({ runtime: 'docker' });
+  beforeAll(async () => {
+    await cluster.up();
+  });
+  afterAll(() => cluster.purge());
 
   describe('the examples', () => {
     describeExamples(cluster);
@@ -34,5 +39,6 @@ describe('a Deployment from apply to purge, on Docker', () => {
     await expect(cluster.kubectl('get', 'namespace', 'shop')).rejects.toThrow('NotFound');
   });
 
-  describeMainJob(dockerMachine(cluster));
+  // In the gate, main-job-auto.spec.ts runs it on Docker.
+  onlyInLongRun(() => describeMainJob(dockerMachine(cluster)));
 });

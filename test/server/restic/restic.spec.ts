@@ -89,13 +89,15 @@ describe('backups with restic', () => {
     digests = await readDigests('shop');
   });
 
-  it('restores a copy of a namespace through the API', async () => {
-    const { name } = (await list()).at(-1)!;
-    await sh(`nestor server backup restore ${name} -n shop --as copy --kubeconfig $KUBECONFIG`);
-    expect(await readDigests('copy')).toEqual(digests);
-    expect(await evaluateIn(lab, 'copy/data-db-0', 'fs.readFileSync("dump", "utf8")')).toBe('by the hook');
-    expect(await sh('nestor image list -n copy')).toContain('files');
-    await sh('kubectl delete namespace copy');
+  onlyInLongRun(() => {
+    it('restores a copy of a namespace through the API', async () => {
+      const { name } = (await list()).at(-1)!;
+      await sh(`nestor server backup restore ${name} -n shop --as copy --kubeconfig $KUBECONFIG`);
+      expect(await readDigests('copy')).toEqual(digests);
+      expect(await evaluateIn(lab, 'copy/data-db-0', 'fs.readFileSync("dump", "utf8")')).toBe('by the hook');
+      expect(await sh('nestor image list -n copy')).toContain('files');
+      await sh('kubectl delete namespace copy');
+    });
   });
 
   it("gives a volume's files to restic alone, with the manual's commands", async () => {

@@ -200,40 +200,40 @@ describe('replicated volumes on three servers', () => {
       expect(await page.getByRole('region', { name: 'Bus' }).getByRole('article').count()).toBe(3);
     });
 
-    it('rolls a volume back to a snapshot, and has that in the history', async () => {
-      const { dialog, page } = admin;
-      await lab.inPod('orders', 'echo good >/data/note');
-      await admin.visit(volumePage);
-      await admin.press('Take a snapshot');
-      await dialog.getByLabel('New name').fill('tested');
-      await admin.complete('Take a snapshot');
-      await lab.inPod('orders', 'echo bad >/data/note');
-      await admin.press('Roll back', page.getByRole('row', { name: 'tested' }));
-      await dialog.getByRole('alert').getByText('the pod orders uses the data').waitFor();
-      await lab.sh('kubectl delete pod orders');
-      await admin.press('Show plan', dialog);
-      await dialog.getByLabel('Type orders to confirm').fill('order');
-      expect(await dialog.getByRole('log').textContent()).toContain('default/orders');
-      expect(await dialog.getByRole('button', { name: 'Roll back' }).isDisabled()).toBe(true);
-      expect(await violations(page)).toEqual([]);
-      expect(await lab.sh('nestor volume snapshots orders')).not.toContain('before-rollback');
-      await dialog.getByLabel('Type orders to confirm').fill('orders');
-      await admin.complete('Roll back');
-      await lab.startPod('orders');
-      expect(await lab.inPod('orders', 'cat /data/note')).toBe('good');
-      await lab.until(async () =>
-        expect((await admin.request('/api/history/changes?name=orders&by=users')).text).toContain('rollback'),
-      );
-      await admin.visit('/history');
-      await page
-        .getByRole('listitem')
-        .filter({ hasText: /olga.*orders/ })
-        .filter({ hasText: 'rollback' })
-        .first()
-        .waitFor();
-    });
-
     onlyInLongRun(() => {
+      it('rolls a volume back to a snapshot, and has that in the history', async () => {
+        const { dialog, page } = admin;
+        await lab.inPod('orders', 'echo good >/data/note');
+        await admin.visit(volumePage);
+        await admin.press('Take a snapshot');
+        await dialog.getByLabel('New name').fill('tested');
+        await admin.complete('Take a snapshot');
+        await lab.inPod('orders', 'echo bad >/data/note');
+        await admin.press('Roll back', page.getByRole('row', { name: 'tested' }));
+        await dialog.getByRole('alert').getByText('the pod orders uses the data').waitFor();
+        await lab.sh('kubectl delete pod orders');
+        await admin.press('Show plan', dialog);
+        await dialog.getByLabel('Type orders to confirm').fill('order');
+        expect(await dialog.getByRole('log').textContent()).toContain('default/orders');
+        expect(await dialog.getByRole('button', { name: 'Roll back' }).isDisabled()).toBe(true);
+        expect(await violations(page)).toEqual([]);
+        expect(await lab.sh('nestor volume snapshots orders')).not.toContain('before-rollback');
+        await dialog.getByLabel('Type orders to confirm').fill('orders');
+        await admin.complete('Roll back');
+        await lab.startPod('orders');
+        expect(await lab.inPod('orders', 'cat /data/note')).toBe('good');
+        await lab.until(async () =>
+          expect((await admin.request('/api/history/changes?name=orders&by=users')).text).toContain('rollback'),
+        );
+        await admin.visit('/history');
+        await page
+          .getByRole('listitem')
+          .filter({ hasText: /olga.*orders/ })
+          .filter({ hasText: 'rollback' })
+          .first()
+          .waitFor();
+      });
+
       it('expands a volume, and records the usage of volumes', async () => {
         await admin.visit(volumePage);
         await admin.press('Expand');

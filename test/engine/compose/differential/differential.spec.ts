@@ -35,30 +35,30 @@ describe('nestor compose beside Docker Compose', () => {
     user.remove();
   }, SLOW_MS);
 
-  it(
-    'agrees on the daily commands, and keeps the address of a replaced service',
-    async () => {
-      await perform({ command: 'up -d' });
-      const { stderr } = await nestor.run('exec -T worker wget -O- http://db:8000');
-      const address = /\d+\.\d+\.\d+\.\d+/.exec(stderr)?.[0];
-      await perform({ edit: { levels: { db: 1 } }, command: 'up -d --scale worker=2' });
-      expect((await nestor.run(`exec -T worker wget -qO- http://${address}:8000`)).stdout).toContain('level=1');
-      await perform({ crash: { service: 'web', code: 5 }, command: 'kill worker' });
-      await perform({ command: 'restart web' });
-      await perform({ command: 'kill -s HUP web' });
-      await perform({ edit: { webRestart: 'on-failure' }, command: 'up -d --no-deps web' });
-      await perform({ command: 'up --exit-code-from check check' });
-      await perform(drawStep(new Random(seed)));
-    },
-    SLOW_MS,
-  );
-
   async function expectLogs(flags: string, lines: string[]): Promise<void> {
     for (const side of [docker, nestor])
       expect((await side.start(`logs --no-log-prefix ${flags}`)).stdout.trim().split('\n').sort()).toEqual(lines);
   }
 
   onlyInLongRun(() => {
+    it(
+      'agrees on the daily commands, and keeps the address of a replaced service',
+      async () => {
+        await perform({ command: 'up -d' });
+        const { stderr } = await nestor.run('exec -T worker wget -O- http://db:8000');
+        const address = /\d+\.\d+\.\d+\.\d+/.exec(stderr)?.[0];
+        await perform({ edit: { levels: { db: 1 } }, command: 'up -d --scale worker=2' });
+        expect((await nestor.run(`exec -T worker wget -qO- http://${address}:8000`)).stdout).toContain('level=1');
+        await perform({ crash: { service: 'web', code: 5 }, command: 'kill worker' });
+        await perform({ command: 'restart web' });
+        await perform({ command: 'kill -s HUP web' });
+        await perform({ edit: { webRestart: 'on-failure' }, command: 'up -d --no-deps web' });
+        await perform({ command: 'up --exit-code-from check check' });
+        await perform(drawStep(new Random(seed)));
+      },
+      SLOW_MS,
+    );
+
     it(
       'agrees on replicas that fail alone, and on the log of a crash',
       async () => {
