@@ -39,6 +39,6 @@ describe('a Deployment from apply to purge, on Docker', () => {
     await expect(cluster.kubectl('get', 'namespace', 'shop')).rejects.toThrow('NotFound');
   });
 
-  // In the gate, main-job-auto.spec.ts runs it on Docker.
+  // CI skips these tests here, because main-job-auto.spec.ts runs the same ones on a machine that has Docker.
   onlyInLongRun(() => describeMainJob(dockerMachine(cluster)));
 });

@@ -31,7 +31,8 @@ export function compileInstallation(): void {
     );
   }
   const program = join(packageRoot, 'dist/libs/process/bundle/compile.js');
-  // It runs commands against a simulated cluster to warm up. Their output and notes do not concern the user's cluster.
+  // To fill V8's code cache, the program runs nestor commands against a simulated cluster. Hide their output and their "Note:" lines,
+  // which the user would take for messages about a real cluster.
   const options = { stdio: ['ignore', 'ignore', 'pipe'], encoding: 'utf8' } satisfies SpawnSyncOptions;
   const { status, signal, error, stderr } = spawnSync(process.execPath, [program], options);
   if (stderr) process.stderr.write(stderr.replaceAll(/^Note: .*\n/gm, ''));

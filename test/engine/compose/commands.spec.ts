@@ -244,7 +244,9 @@ volumes: { data: }`;
       ['that have become external', 'external', db.replace('{ data: }', '{ data: { external: true } }'), ['data']],
     ])('keeps volumes %s at down -v', async (_, name, changed, kept) => {
       await withFile(name, 'db.yaml', db, 'up');
-      await withFile(name, 'db.yaml', changed, 'up', '--accept', 'unmount:data');
+      const flags = name === 'unmounted' ? ['--accept', 'unmount:data'] : [];
+      if (flags.length > 0) await expect(withFile(name, 'db.yaml', changed, 'up')).rejects.toThrow(flags.join(' '));
+      await withFile(name, 'db.yaml', changed, 'up', ...flags);
       await withFile(name, 'db.yaml', changed, 'down', '-v');
       expect(await namesIn(name)).toEqual(kept);
     });

@@ -1,6 +1,5 @@
 /** @needs root nats sshd sudo wireguard pinned-node */
 import { eventually } from '../../tools/eventually';
-import { onlyInLongRun } from '../../tools/run-settings';
 import { ServersLab, START_MS } from '../servers-lab';
 import { type LaptopLine, SshLab, SUDO_PASSWORD } from './ssh-lab';
 
@@ -150,34 +149,30 @@ describe('commands with --ssh', () => {
     expect(await servers.sh('host2', 'ls /etc/systemd/system')).toBe('');
   });
 
-  onlyInLongRun(() => {
-    it('restores a backup and its key from the laptop onto an empty machine, and moves the context there', async () => {
-      await lab.sh('kubectl --context prod create configmap kept');
-      const [backup] = /\/var\/lib\/nestor-backups\/\S+\.enc/.exec(
-        await lab.sh('nestor server backup --ssh ops@10.0.0.11'),
-      )!;
-      await lab.sh(`ssh root@10.0.0.11 cat ${backup} >saved.tar.enc`);
-      const read = `nestor server backup read ${backup} --key-file settings/key --ssh ops@10.0.0.11`;
-      expect(await lab.sh(`${read} | sha256sum`)).toBe(
-        await lab.sh('nestor server backup read saved.tar.enc --key-file settings/key | sha256sum'),
+  it('restores a backup and its key from the laptop onto an empty machine, and moves the context there', async () => {
+    await lab.sh('kubectl --context prod create configmap kept');
+    const [backup] = /\/var\/lib\/nestor-backups\/\S+\.enc/.exec(
+      await lab.sh('nestor server backup --ssh ops@10.0.0.11'),
+    )!;
+    await lab.sh(`ssh root@10.0.0.11 cat ${backup} >saved.tar.enc`);
+    const read = `nestor server backup read ${backup} --key-file settings/key --ssh ops@10.0.0.11`;
+    expect(await lab.sh(`${read} | sha256sum`)).toBe(
+      await lab.sh('nestor server backup read saved.tar.enc --key-file settings/key | sha256sum'),
+    );
+    await servers.crash('host1');
+    for (const command of ['status', 'why'])
+      await expect(lab.sh(`nestor ${command} --context prod`)).rejects.toThrow(
+        'run: nestor status --ssh ops@10.0.0.11',
       );
-      await servers.crash('host1');
-      for (const command of ['status', 'why'])
-        await expect(lab.sh(`nestor ${command} --context prod`)).rejects.toThrow(
-          'run: nestor status --ssh ops@10.0.0.11',
-        );
-      const restore =
-        'nestor server restore saved.tar.enc --key-file settings/key --ssh root@10.0.0.13 --context prod --yes';
-      expect(await lab.sh(`${restore} --dry-run`)).toMatch(
-        /nats-server, for servers, is not installed[^]*This restores the cluster/,
-      );
-      expect(await servers.sh('host3', 'ls -A /opt; ls /var/lib | grep -E "nestor|apt" || true')).toBe('');
-      await lab.sh(restore);
-      expect(await lab.sh(restore)).toContain('has restored this machine already');
-      expect(await lab.sh('kubectl --context prod get configmap/kept nodes/host1 -o wide')).toMatch(
-        /kept[^]*10.0.0.13/,
-      );
-      expect(await servers.sh('host3', 'ls /var/lib')).not.toContain('nestor-uploads');
-    });
+    const restore =
+      'nestor server restore saved.tar.enc --key-file settings/key --ssh root@10.0.0.13 --context prod --yes';
+    expect(await lab.sh(`${restore} --dry-run`)).toMatch(
+      /nats-server, for servers, is not installed[^]*This restores the cluster/,
+    );
+    expect(await servers.sh('host3', 'ls -A /opt; ls /var/lib | grep -E "nestor|apt" || true')).toBe('');
+    await lab.sh(restore);
+    expect(await lab.sh(restore)).toContain('has restored this machine already');
+    expect(await lab.sh('kubectl --context prod get configmap/kept nodes/host1 -o wide')).toMatch(/kept[^]*10.0.0.13/);
+    expect(await servers.sh('host3', 'ls /var/lib')).not.toContain('nestor-uploads');
   });
 });
